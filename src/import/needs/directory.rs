@@ -5,11 +5,11 @@ use std::net::Ipv4Addr;
 
 use serde_json::{Value, json};
 
-use super::hosts::HostMention;
 use super::parties::{Parties, PartyId, string_entries};
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::workload::ImportedWorkload;
 use crate::knowledge::engines::lists_word;
+use crate::knowledge::hosts::HostMention;
 use crate::knowledge::keys::{has_word, mentions_store};
 
 /// First labels of the pod itself, of the platform, and of values that stand for no host.

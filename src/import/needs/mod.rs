@@ -2,7 +2,6 @@
 
 mod directory;
 mod evidence;
-mod hosts;
 mod parties;
 mod policies;
 mod references;

@@ -9,12 +9,12 @@ use serde_json::Value;
 
 use super::directory::HostDirectory;
 use super::evidence::{CallEvidence, FoundCalls, UnseenCall};
-use super::hosts::find_hosts;
 use super::parties::string_entries;
 use super::references::{SettingsDelivery, SettingsObject, SettingsReference, all_containers, list_references};
 use super::secrets::{StoreSecrets, may_hold_address};
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::workload::ImportedWorkload;
+use crate::knowledge::hosts::find_hosts;
 use crate::knowledge::keys::{mentions_credential, selects_sqlite};
 
 /// Kubernetes puts this ConfigMap into every namespace, so sources that have it are a dump.

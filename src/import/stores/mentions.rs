@@ -6,8 +6,8 @@ use serde_json::Value;
 
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
+use crate::knowledge::hosts::connection_names;
 use crate::scan::stores::KINDS;
-use crate::scan::stores::hosting::connection_names;
 
 /// Those of some hosts that stand in a container, a ConfigMap or a Secret.
 pub(super) fn find_mentioned<'h>(

@@ -49,29 +49,6 @@ pub(crate) fn resource_region(resource: &ShownResource) -> Option<&str> {
         .find(|region| !region.is_empty())
 }
 
-/// The words of a text that name an instance of Cloud SQL: `project:europe-west1:db`.
-pub(crate) fn connection_names(text: &str) -> impl Iterator<Item = &str> {
-    const AREAS: [&str; 8] = [
-        "africa",
-        "asia",
-        "australia",
-        "europe",
-        "me",
-        "northamerica",
-        "southamerica",
-        "us",
-    ];
-    text.split(|c: char| !c.is_ascii_alphanumeric() && !"-.:".contains(c))
-        .filter(|word| {
-            let region = word.rsplit(':').nth(1).filter(|_| word.matches(':').count() >= 2);
-            region
-                .and_then(|region| region.split_once('-'))
-                .is_some_and(|(area, rest)| {
-                    AREAS.contains(&area) && !rest.contains(['-', '.']) && rest.ends_with(|c: char| c.is_ascii_digit())
-                })
-        })
-}
-
 /// The ARN of the writer, by that of each member of a global database of Aurora.
 pub(super) fn global_writers(resources: &[ShownResource]) -> BTreeMap<&str, &str> {
     let globals = resources

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use crate::knowledge::engines::lists_word;
 use crate::knowledge::keys::{KeyMeaning, mentions_store, mentions_telemetry};
-use crate::scan::stores::hosting::connection_names;
 
 const WEB_SCHEMES: &str = "http https ws wss grpc grpcs tcp";
 /// The word after these schemes is a bucket or a path.
@@ -28,7 +27,7 @@ const QUOTES: [char; 3] = ['"', '\'', '`'];
 
 /// A word that may be a host.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct HostMention {
+pub(crate) struct HostMention {
     pub host: String,
     /// Whether it is a host even if nothing in the sources has that name.
     pub is_certain: bool,
@@ -93,6 +92,29 @@ fn credentials_length(rest: &str) -> usize {
         .rfind('@')
         .or_else(|| url.rfind('@').filter(|_| is_cut))
         .map_or(0, |at| at + 1)
+}
+
+/// The words of a text that name an instance of Cloud SQL: `project:europe-west1:db`.
+pub(crate) fn connection_names(text: &str) -> impl Iterator<Item = &str> {
+    const AREAS: [&str; 8] = [
+        "africa",
+        "asia",
+        "australia",
+        "europe",
+        "me",
+        "northamerica",
+        "southamerica",
+        "us",
+    ];
+    text.split(|c: char| !c.is_ascii_alphanumeric() && !"-.:".contains(c))
+        .filter(|word| {
+            let region = word.rsplit(':').nth(1).filter(|_| word.matches(':').count() >= 2);
+            region
+                .and_then(|region| region.split_once('-'))
+                .is_some_and(|(area, rest)| {
+                    AREAS.contains(&area) && !rest.contains(['-', '.']) && rest.ends_with(|c: char| c.is_ascii_digit())
+                })
+        })
 }
 
 /// The host of an SRV name, `_PORT._tcp.HOST`.
@@ -283,7 +305,7 @@ fn decode_options(text: &str) -> Option<String> {
 }
 
 /// The possible hosts in the value of a variable, a file or a command line. A command line has no name.
-pub(super) fn find_hosts(name: &str, text: &str) -> BTreeSet<HostMention> {
+pub(crate) fn find_hosts(name: &str, text: &str) -> BTreeSet<HostMention> {
     if let Some(options) = decode_options(text) {
         return find_hosts("", &options)
             .into_iter()
