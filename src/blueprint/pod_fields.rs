@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 use super::block::KeptPart;
 use super::block::layers::MergedBlock;
 use super::raw::WorkloadKind;
-use super::{Region, Service};
+use super::{Need, NeedTarget, Region, Service};
 use crate::document::Path;
 use crate::kubernetes::tree::array_or_empty;
 use crate::path;
@@ -236,6 +236,25 @@ impl Service {
     /// Whether hagen leaves a part as it was. An adopted workload keeps everything.
     pub(crate) fn keeps(&self, part: KeptPart) -> bool {
         self.spec.adopted.is_some() || self.block.as_ref().is_some_and(|block| block.keep.contains(&part))
+    }
+
+    /// Whether hagen sets the variables of a dependency. An imported workload has its own, and gets more only if it
+    /// asks.
+    pub(crate) fn gets_variables(&self, need: &Need) -> bool {
+        let is_imported = need.target == NeedTarget::Service || need.is_declared_store();
+        let has_own = self.spec.adopted.is_some() || (is_imported && self.keeps(KeptPart::Variables));
+        let mut composed = self.spec.composed_variables();
+        !has_own || need.spec.env.is_some() || composed.any(|(_, text)| text.from.as_str() == need.reference)
+    }
+
+    /// Whether the service gives a variable a value of its own, which wins over the value that hagen derives.
+    pub(crate) fn sets_variable(&self, name: &str) -> bool {
+        let listed = self
+            .pod_fields(None)
+            .map_or(&[][..], |fields| fields.container.list("env"));
+        self.spec.env.contains_key(name)
+            || self.spec.secrets.contains_key(name)
+            || listed.iter().any(|variable| variable["name"] == name)
     }
 
     /// Whether hagen renders a NetworkPolicy for its pods.

@@ -1,14 +1,16 @@
 //! Raises the rating of changes that are applied as easily as a release, but whose effect outlasts a rollback.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::database_names::database_names;
 use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
-use crate::blueprint::names::env_prefix;
+use crate::blueprint::names::{env_prefix, postgres_pool};
 use crate::blueprint::{Blueprint, NeedTarget, fence};
 use crate::document::url::UrlParts;
 use crate::knowledge::engines::KnownEngine;
+use crate::knowledge::hosts::find_hosts;
 use crate::knowledge::image::ImageName;
 use crate::knowledge::keys::{names_location, selects_store};
 use crate::render::{ArtifactKind, ArtifactSet};
@@ -53,7 +55,7 @@ pub(super) fn rate_lasting_effects(
 }
 
 /// A new image of a store's members already costs a brief outage.
-fn is_routine(change: &Change) -> bool {
+pub(super) fn is_routine(change: &Change) -> bool {
     change.graded.risk <= Risk::BriefOutage && !matches!(change.what, ChangeKind::Foreign(_))
 }
 
@@ -130,7 +132,8 @@ impl Comparison {
     }
 }
 
-/// The variables through which services find their stores.
+/// The variables through which services find their stores. They rate one changed field at a time, in Terraform too.
+/// `kubernetes::redirects` has already rated what only a whole pod shows.
 #[derive(Default)]
 struct StoreVariables {
     /// The prefixes of the variables of each need, and the names in its `env`.
@@ -139,6 +142,9 @@ struct StoreVariables {
     rendered: BTreeSet<String>,
     /// The variables that a service sets itself.
     written: BTreeSet<String>,
+    namespace: String,
+    /// For each pool that hagen runs, the Service that leads directly to the same data.
+    pools: BTreeMap<String, String>,
 }
 
 fn has_prefix(prefixes: &BTreeSet<String>, name: &str) -> bool {
@@ -146,7 +152,7 @@ fn has_prefix(prefixes: &BTreeSet<String>, name: &str) -> bool {
 }
 
 /// The variable that a change sets, in a ConfigMap or a container.
-fn variable_name(change: &Change) -> Option<&str> {
+pub(super) fn variable_name(change: &Change) -> Option<&str> {
     let in_container = change
         .at
         .split_once(".env[")
@@ -180,7 +186,18 @@ impl StoreVariables {
             .filter(|store| store.is_self_hosted())
             .map(|store| &store.name);
         let self_hosted = BTreeSet::from_iter(postgres.chain(redis));
-        let mut variables = Self::default();
+        let mut variables = Self {
+            namespace: blueprint.namespace.clone(),
+            ..Self::default()
+        };
+        for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
+            let direct = if cluster.uses_cnpg() {
+                cluster.writer_service()
+            } else {
+                cluster.object()
+            };
+            variables.pools.insert(postgres_pool(&cluster.name), direct);
+        }
         for service in blueprint.services.iter().chain(&blueprint.jobs) {
             variables
                 .written
@@ -217,6 +234,29 @@ impl StoreVariables {
             || has_prefix(&self.stores, name) && names_location(name)
     }
 
+    /// The servers in the value of a variable, each in one spelling.
+    fn server_names(&self, variable: &str, text: &str) -> BTreeSet<String> {
+        let mut servers = BTreeSet::new();
+        for mention in find_hosts(variable, text) {
+            let name = mention.local_service(&self.namespace).unwrap_or(&mention.host);
+            if mention.is_certain || mention.engine.is_some() {
+                servers.insert(self.pools.get(name).map_or(name, String::as_str).to_owned());
+            }
+        }
+        servers
+    }
+
+    /// Whether a variable names the same servers and databases in other words.
+    fn is_respelled(&self, change: &Change) -> bool {
+        let variable = variable_name(change).unwrap_or_default();
+        let before = text_of(change.before.as_ref());
+        let after = text_of(change.after.as_ref());
+        let servers = self.server_names(variable, before);
+        !servers.is_empty()
+            && servers == self.server_names(variable, after)
+            && database_names(variable, before) == database_names(variable, after)
+    }
+
     /// Rates a host that is no longer set for a datastore that the service still needs. A need that ends loses its port
     /// too.
     fn rate_lost_hosts(&self, difference: &mut Difference) {
@@ -251,7 +291,7 @@ impl StoreVariables {
         for change in old {
             let before = location(change.before.as_ref());
             let moves = match &change.after {
-                Some(after) => before != location(Some(after)),
+                Some(after) => before != location(Some(after)) && !self.is_respelled(change),
                 None => !added.is_empty() && added.iter().all(|new| before != location(new.after.as_ref())),
             };
             if moves {

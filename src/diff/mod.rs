@@ -4,6 +4,7 @@
 
 mod change;
 mod content;
+mod database_names;
 mod external_labels;
 mod files;
 mod kubernetes;

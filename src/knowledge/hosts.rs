@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::knowledge::engines::lists_word;
-use crate::knowledge::keys::{KeyMeaning, mentions_store, mentions_telemetry};
+use crate::knowledge::keys::{EngineHint, KeyMeaning, has_word, mentions_store, mentions_telemetry};
 
 const WEB_SCHEMES: &str = "http https ws wss grpc grpcs tcp";
 /// The word after these schemes is a bucket or a path.
@@ -33,6 +33,33 @@ pub(crate) struct HostMention {
     pub is_certain: bool,
     /// Whether its scheme, port or key is that of a database, cache or broker.
     pub is_store: bool,
+    /// Set if the word is evidently the address of a datastore.
+    pub engine: Option<EngineHint>,
+}
+
+/// The name of the Service that a host means for a pod in `namespace`, if that Service is in the same namespace.
+pub(crate) fn local_service<'a>(host: &'a str, namespace: &str) -> Option<&'a str> {
+    let is_pod = |label: &str| {
+        label
+            .rsplit_once('-')
+            .is_some_and(|(_, end)| end.parse::<u32>().is_ok())
+    };
+    match Vec::from_iter(host.split('.'))[..] {
+        [name] => (name != "localhost" && !name.contains(':')).then_some(name),
+        [name, place] | [name, place, "svc", ..] | [_, name, place, "svc", ..] if place == namespace => Some(name),
+        [pod, name] if is_pod(pod) => Some(name),
+        _ => None,
+    }
+}
+
+impl HostMention {
+    pub(crate) fn local_service(&self, namespace: &str) -> Option<&str> {
+        local_service(&self.host, namespace)
+    }
+
+    pub(crate) fn is_loopback(&self) -> bool {
+        self.host == "localhost" || self.host.starts_with("127.")
+    }
 }
 
 /// A word with the parts of its line on both sides.
@@ -170,6 +197,7 @@ impl<'a> HostScanner<'a> {
             host,
             is_certain: true,
             is_store: true,
+            engine: Some(EngineHint::Database),
         }));
         let mut at = 0;
         let mut scheme = None;
@@ -218,6 +246,7 @@ impl<'a> HostScanner<'a> {
                 host,
                 is_certain: false,
                 is_store: false,
+                engine: None,
             }));
         }
         if scheme.is_none() && word.is_key() {
@@ -285,11 +314,32 @@ impl<'a> HostScanner<'a> {
         let is_web = scheme.is_some_and(|scheme| lists_word(WEB_SCHEMES, scheme));
         let is_endpoint = port.is_some() && (scheme.is_some() || self.meaning.is_address());
         let is_in_store_section = self.lines_since_store <= SECTION_LINES && self.key.eq_ignore_ascii_case("host");
+        let is_certain = word.is_complete() && (is_qualified || has_store_form || is_named || is_web || is_endpoint);
+        let is_store = has_store_form || has_store_key || !is_web && (is_in_store_section || mentions_store(host));
+        let is_store_address = is_store && (is_certain || word.is_complete() && self.takes_server());
         Some(HostMention {
             host: host.to_ascii_lowercase(),
-            is_certain: word.is_complete() && (is_qualified || has_store_form || is_named || is_web || is_endpoint),
-            is_store: has_store_form || has_store_key || !is_web && (is_in_store_section || mentions_store(host)),
+            is_certain,
+            is_store,
+            engine: is_store_address.then(|| self.guess_engine(scheme, port, host)),
         })
+    }
+
+    /// Whether the key names a server, unlike other keys that often hold an address: `DB_CONNECTION=pgsql`.
+    fn takes_server(&self) -> bool {
+        self.meaning == KeyMeaning::Client
+            || self.meaning == KeyMeaning::Peer && has_word(self.key, "h server url uri endpoint")
+    }
+
+    fn guess_engine(&self, scheme: Option<&str>, port: Option<u16>, host: &str) -> EngineHint {
+        match (scheme, port) {
+            (Some("http" | "https"), _) => EngineHint::Other,
+            (Some(scheme), _) if mentions_store(scheme) => EngineHint::from_name(scheme),
+            (_, Some(5432 | 6432)) => EngineHint::Postgres,
+            (_, Some(6379 | 26379)) => EngineHint::Redis,
+            (_, Some(port)) if STORE_PORTS.contains(&port) => EngineHint::Other,
+            _ => EngineHint::from_name(&format!("{} {host}", self.key)),
+        }
     }
 }
 

@@ -1,5 +1,7 @@
 //! Tells from the name of a variable, setting or flag whether its value is an address.
 
+use std::collections::BTreeSet;
+
 use crate::document::url::UrlParts;
 use crate::knowledge::engines::lists_word;
 
@@ -20,6 +22,8 @@ const UNCALLED_WORDS: &str =
 const CLIENT_PROGRAMS: &str = "nc ncat netcat nslookup dig ping curl wget telnet wait-for wait-for-it wait-for-it.sh";
 /// Endings that leave the meaning to the word before them.
 const FILLER_WORDS: &str = "file string str list value base ro rw";
+/// Frameworks put these before the settings of an application's only database.
+const FRAMEWORK_WORDS: &str = "app default spring quarkus django sqlalchemy";
 const STORE_WORDS: &str = "db database databases datasource sql pg pghost dbhost jdbc es rds nats etcd solr consul";
 const STORE_STEMS: &str = "postgres pgsql redis valkey keydb dragonfly mysql mariadb mongo rabbit amqp kafka elastic \
     opensearch memcache cassandra scylla clickhouse cockroach zookeeper minio sqlserver mssql oracle couch \
@@ -179,4 +183,57 @@ pub(crate) fn selects_store(name: &str, value: &str) -> bool {
         || UrlParts::split(value)
             .scheme
             .is_some_and(|scheme| mentions_store(scheme) || matches!(scheme, "s3" | "gs"))
+}
+
+/// Whether the name of a setting says that it holds the address of a datastore.
+pub(crate) fn names_store_address(name: &str) -> bool {
+    KeyMeaning::from_name(name).is_address() && mentions_store(name)
+}
+
+/// The words that tell the address of one datastore from that of another: `reports` in `REPORTS_DB_HOST`, and none in
+/// `DATABASE_URL`.
+pub(crate) fn qualifying_words(name: &str) -> BTreeSet<String> {
+    let lists = [HOST_WORDS, PEER_WORDS, STORE_WORDS, FILLER_WORDS, FRAMEWORK_WORDS];
+    let is_general = |word: &str| is_engine(word) || lists.iter().any(|list| lists_word(list, word));
+    split_words(name).into_iter().filter(|word| !is_general(word)).collect()
+}
+
+/// The kind of datastore behind an address, as far as names and ports show it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum EngineHint {
+    Postgres,
+    Redis,
+    /// No engine is named, as in `DB_HOST`.
+    Database,
+    Other,
+}
+
+impl EngineHint {
+    /// The first word that names an engine decides.
+    pub(crate) fn from_name(name: &str) -> Self {
+        let words = split_words(name);
+        words
+            .iter()
+            .find_map(|word| Self::from_word(word))
+            .unwrap_or(Self::Database)
+    }
+
+    fn from_word(word: &str) -> Option<Self> {
+        let starts_with = |stems: &[&str]| stems.iter().any(|stem| word.starts_with(stem));
+        if starts_with(&["postgres", "pg"]) {
+            Some(Self::Postgres)
+        } else if starts_with(&["redis", "valkey", "keydb", "dragonfly"]) {
+            Some(Self::Redis)
+        } else {
+            (is_engine(word) || lists_word("es nats etcd solr consul", word)).then_some(Self::Other)
+        }
+    }
+
+    /// Whether one datastore may take the place of the other.
+    pub(crate) const fn may_match(self, other: Self) -> bool {
+        matches!(
+            (self, other),
+            (Self::Postgres | Self::Database, Self::Postgres | Self::Database) | (Self::Redis, Self::Redis)
+        )
+    }
 }

@@ -11,4 +11,5 @@ pub(crate) mod image;
 pub(crate) mod keys;
 pub(crate) mod quantities;
 pub mod secrets;
+pub(crate) mod setting;
 pub mod units;

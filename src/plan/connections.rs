@@ -10,7 +10,6 @@ use std::net::IpAddr;
 use self::urls::Url;
 use super::component::{Flow, Kind, Peer};
 use super::{calls, egress, traffic};
-use crate::blueprint::block::KeptPart;
 use crate::blueprint::hosted::TRANSACTION_PORT;
 use crate::blueprint::placement::Sentinel;
 use crate::blueprint::vendor::Vendor;
@@ -75,19 +74,10 @@ impl<'a> ServiceClient<'a> {
         }
     }
 
-    /// The connections that the service gets variables for. An imported workload has its own, and gets more only if
-    /// it asks.
+    /// The connections that the service gets variables for.
     pub(crate) fn env_connections(&self) -> impl Iterator<Item = &Connection> {
-        let spec = &self.service.spec;
-        self.connections.iter().filter(move |connection| {
-            let is_imported = connection.need.target == NeedTarget::Service || connection.need.is_declared_store();
-            let has_own = spec.adopted.is_some() || (is_imported && self.service.keeps(KeptPart::Variables));
-            !has_own
-                || connection.need.spec.env.is_some()
-                || spec
-                    .composed_variables()
-                    .any(|(_, composed)| composed.from.as_str() == connection.need.reference)
-        })
+        let connections = self.connections.iter();
+        connections.filter(|connection| self.service.gets_variables(&connection.need))
     }
 
     /// The environment variables that come from Secrets. The service's own win.
@@ -121,6 +111,10 @@ impl<'a> ServiceClient<'a> {
 impl Connection {
     pub(crate) fn flow(&self) -> Flow {
         traffic::flow([&self.peer].into_iter().chain(&self.namespaces).cloned(), &self.ports)
+    }
+
+    pub(super) const fn awaits_address(&self) -> bool {
+        self.awaited_address.is_some()
     }
 
     fn add_namespace_of(&mut self, blueprint: &Blueprint, host: &str) {

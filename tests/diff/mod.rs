@@ -10,6 +10,7 @@ mod kubernetes;
 mod live;
 mod loaded_rules;
 mod ready;
+mod redirects;
 mod terraform;
 mod terraform_state;
 mod unrated;

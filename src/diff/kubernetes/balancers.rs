@@ -2,7 +2,7 @@
 //!
 //! "AWS" in a source is kubernetes-sigs/aws-load-balancer-controller at 225f44568.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -337,25 +337,36 @@ fn destinations(object: &Value) -> BTreeSet<String> {
     }
 }
 
-/// Rates a new object whose clients use the load balancer of an object with another name or kind.
-pub(super) fn rate_successor(object: &Value, old: &[&Value]) -> Option<RiskRating> {
-    let served = destinations(object);
-    if served.is_empty() {
-        return None;
-    }
-    let keys = balancer_keys(object);
-    let running: Vec<&Value> = old
-        .iter()
-        .copied()
-        .filter(|it| !destinations(it).is_disjoint(&served))
-        .collect();
-    if running.iter().any(|it| !balancer_keys(it).is_disjoint(&keys)) {
-        return None;
+/// The objects through which clients reach each destination today, by the keys of their load balancers.
+pub(super) struct RunningBalancers<'a>(BTreeMap<String, BTreeMap<String, &'a Value>>);
+
+impl<'a> RunningBalancers<'a> {
+    pub(super) fn new(old: &[&'a Value]) -> Self {
+        let mut running: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
+        for object in old {
+            for destination in destinations(object) {
+                let keys = balancer_keys(object).into_iter();
+                running
+                    .entry(destination)
+                    .or_default()
+                    .extend(keys.map(|key| (key, *object)));
+            }
+        }
+        Self(running)
     }
 
-    let former = Id::of(running.first().copied()?)?.shown();
-    let why = format!("{former} serves these clients now; this object uses another load balancer, with a new address");
-    Some(RiskRating::new(Risk::DnsVisible, why).by(format!("{UPDATE_DNS}; keep {former} until clients have moved")))
+    /// Rates a new object whose clients use the load balancer of an object with another name or kind.
+    pub(super) fn rate_successor(&self, object: &Value) -> Option<RiskRating> {
+        let keys = balancer_keys(object);
+        let mut running = destinations(object).into_iter().filter_map(|it| self.0.get(&it));
+        let others = running.find(|balancers| keys.iter().all(|key| !balancers.contains_key(key)))?;
+
+        let former = Id::of(others.values().next()?)?.shown();
+        let why =
+            format!("{former} serves these clients now; this object uses another load balancer, with a new address");
+        let how = format!("{UPDATE_DNS}; keep {former} until clients have moved");
+        Some(RiskRating::new(Risk::DnsVisible, why).by(how))
+    }
 }
 
 /// Rates a leftover object that takes a load balancer with it. `remaining` has the keys of the rendered objects.

@@ -35,9 +35,6 @@ pub(super) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) 
     {
         return rating;
     }
-    if let Some(rating) = balancers::rate_successor(object, old) {
-        return rating;
-    }
     match string_at(object, "/kind") {
         "NetworkPolicy" => RiskRating::new(
             Risk::Reload,

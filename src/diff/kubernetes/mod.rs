@@ -17,6 +17,7 @@ mod owners;
 mod pods;
 mod protection;
 mod recovered;
+mod redirects;
 mod region;
 mod risk;
 mod subject;

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::balancers::RunningBalancers;
 use super::compare::{CompareSettings, compare_object};
 use super::defaults::strip_server_fields;
 use super::existence::{self, RemainingObjects, scale_target};
 use super::pods::{self, ClusterPods};
 use super::subject::{RiskSubject, has_owner, string_at};
-use super::{DeployedObject, RenderedDiffObject, cloudnative, lifecycle, protection, recovered};
+use super::{DeployedObject, RenderedDiffObject, cloudnative, lifecycle, protection, recovered, redirects};
 use crate::blueprint::Blueprint;
 use crate::diff::{Change, ChangeKind, Comparison, Difference, RiskRating};
 use crate::state::{DryRunResults, HAGEN, ObjectId as Id};
@@ -54,6 +55,7 @@ impl RegionSides<'_> {
             .collect();
         let was_scaled: BTreeSet<Id> = shown.iter().copied().filter_map(scale_target).collect();
         let pods = ClusterPods::new(&shown, self.rendered);
+        let balancers = RunningBalancers::new(&shown);
         let selected = pods::namespace_selector_labels(&shown, self.rendered);
         for (id, rendered) in self.rendered.iter().filter(|(id, rendered)| is_compared(id, rendered)) {
             let new = &rendered.value;
@@ -71,7 +73,9 @@ impl RegionSides<'_> {
             let mut changes = match old {
                 Some(old) => compare_object(RiskSubject::of(new), new, old, &settings),
                 None => {
-                    let rating = existence::rate_creation(new, &shown, settings.former.is_some());
+                    let rating = balancers
+                        .rate_successor(new)
+                        .unwrap_or_else(|| existence::rate_creation(new, &shown, settings.former.is_some()));
                     vec![Change {
                         after: Some(new.clone()),
                         ..whole_change(ChangeKind::Missing, rating)
@@ -125,7 +129,20 @@ impl RegionSides<'_> {
                 ..difference
             });
         }
+        self.rate_redirects(&mut all);
         all
+    }
+
+    fn rate_redirects(&self, comparison: &mut Comparison) {
+        let is_local = |(id, _): &(&Id, &Value)| id.namespace == self.blueprint.namespace;
+        let old = self.old.iter().map(|(id, old)| (id, old.object));
+        let rendered = self.rendered.iter().map(|(id, rendered)| (id, &rendered.value));
+        redirects::rate_redirects(
+            self.blueprint,
+            &old.filter(is_local).collect(),
+            &rendered.filter(is_local).collect(),
+            comparison,
+        );
     }
 
     /// Whether a workload has no pods because its rendered ScaledObject allows that.

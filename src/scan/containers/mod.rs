@@ -4,6 +4,6 @@ mod pod;
 mod settings;
 mod view;
 
-pub(crate) use pod::{FindObject, WorkloadPod, is_within, volume_at};
+pub(crate) use pod::{ConfigReference, FindObject, WorkloadPod, is_within, volume_at};
 pub(crate) use settings::{ServerSettings, is_on};
 pub(crate) use view::{ContainerText, ContainerView, ObjectField, command_line};

@@ -89,7 +89,7 @@ pub(crate) struct ConfigReference<'a, T> {
 
 impl<'a, T: ObjectTree> ConfigReference<'a, T> {
     /// Reads the field `configMap` or `secret` with this suffix.
-    pub(super) fn find(holder: &'a T, suffix: &str) -> Option<Self> {
+    pub(crate) fn find(holder: &'a T, suffix: &str) -> Option<Self> {
         [("ConfigMap", "configMap"), ("Secret", "secret")]
             .into_iter()
             .find_map(|(kind, field)| {

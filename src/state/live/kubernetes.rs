@@ -17,6 +17,7 @@ use super::super::{Cluster, DryRunResults, Dump, ObjectId, QueryOptions, SourceE
 use super::error_chain;
 use super::kubeconfig::build_client;
 use super::proxy::ProxyChoice;
+use crate::kubernetes::tree::ObjectTree;
 
 pub(super) const MAX_CONCURRENT_REQUESTS: usize = 16;
 /// The most pages of one kind.
@@ -170,6 +171,7 @@ impl ClusterReader {
                 }
             }
         }
+        objects.extend(self.read_config_maps(&cluster.objects, &objects).await);
         if needs_pod_list(&cluster.objects, &objects) {
             match self.list_neighbours(&cluster.objects).await {
                 Ok(found) => {
@@ -289,6 +291,37 @@ impl ClusterReader {
             }
             other => other,
         }
+    }
+
+    /// The user's own ConfigMaps that the workloads read today or after the apply. They may hold the address of a
+    /// datastore.
+    async fn read_config_maps(&self, rendered: &[Value], live: &BTreeMap<ObjectId, Value>) -> Vec<(ObjectId, Value)> {
+        let mut wanted = BTreeSet::new();
+        for object in rendered {
+            if let Some((id, deployed)) = ObjectId::of(object).and_then(|id| live.get_key_value(&id)) {
+                collect_config_maps(&object["spec"], &id.namespace, &mut wanted);
+                collect_config_maps(&deployed["spec"], &id.namespace, &mut wanted);
+            }
+        }
+        for id in rendered.iter().filter_map(ObjectId::of) {
+            wanted.remove(&id);
+        }
+
+        let answers = stream::iter(wanted)
+            .map(|id| self.read_config_map(id))
+            .buffered(MAX_CONCURRENT_REQUESTS);
+        answers.filter_map(std::future::ready).collect().await
+    }
+
+    /// A failure is not an error, because the comparison names a ConfigMap that it needs and lacks.
+    async fn read_config_map(&self, id: ObjectId) -> Option<(ObjectId, Value)> {
+        let known = DiscoveredKind {
+            resource: ApiResource::from_gvk_with_plural(&GroupVersionKind::gvk("", "v1", "ConfigMap"), "configmaps"),
+            namespaced: true,
+        };
+        let api = Api::<DynamicObject>::namespaced_with(self.client.clone(), &id.namespace, &known.resource);
+        let object = self.with_timeout(api.get(&id.name)).await.ok()?;
+        Some((id, with_type_meta(object, &known)))
     }
 
     /// The pods and the network policies of the namespaces that are rendered for, whoever made them.
@@ -460,6 +493,23 @@ impl ClusterReader {
                 format!("no answer within {:?}", self.options.timeout).into(),
             )),
         }
+    }
+}
+
+/// Adds the ConfigMaps that the variables and volumes anywhere below a value refer to.
+fn collect_config_maps(value: &Value, namespace: &str, found: &mut BTreeSet<ObjectId>) {
+    for field in ["configMap", "configMapRef", "configMapKeyRef"] {
+        if let Some(name) = value[field]["name"].as_str() {
+            found.insert(ObjectId {
+                group: String::new(),
+                kind: "ConfigMap".to_owned(),
+                namespace: namespace.to_owned(),
+                name: name.to_owned(),
+            });
+        }
+    }
+    for child in value.entries().map(|(_, child)| child).chain(value.items()) {
+        collect_config_maps(child, namespace, found);
     }
 }
 
