@@ -32,6 +32,7 @@ pub(crate) mod router;
 pub(crate) mod running_pods;
 pub(crate) mod targets;
 pub(crate) mod versions;
+pub(crate) mod wiring;
 pub(crate) mod workloads;
 pub(crate) mod zone_routing;
 

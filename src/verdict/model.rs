@@ -146,6 +146,18 @@ pub(crate) struct UnreadReference {
     /// The field that says so. It belongs to the item or to one of its dependencies.
     pub source: String,
     pub reason: String,
+    #[serde(skip)]
+    pub cause: UnreadCause,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UnreadCause {
+    /// An entry of the service's `unread`.
+    Listed,
+    /// The service's variables do not agree with its `needs`.
+    Wiring,
+    /// It depends on a service with one of the other causes.
+    Dependency,
 }
 
 /// The result of comparing the worst case with the objective.

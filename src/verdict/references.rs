@@ -2,16 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::model::UnreadReference;
+use super::model::{UnreadCause, UnreadReference};
 use crate::assess::callers::CallGraph;
-use crate::blueprint::{Blueprint, ItemRef};
+use crate::blueprint::{Blueprint, ItemRef, Service};
+use crate::document::Path;
 use crate::plan::calls::needs_with_fallbacks;
+use crate::plan::wiring::{UnwiredCause, find_wiring_gaps};
 
-/// The entries of every service's `unread`, and then one for each other service that waits for such a service.
-pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -> Vec<UnreadReference> {
+/// The entries of every service's `unread`.
+fn list_unread_entries(blueprint: &Blueprint) -> Vec<UnreadReference> {
     let mut all = Vec::new();
-    let mut starts = Vec::new();
-    let mut fields = Vec::new();
     for service in blueprint
         .services
         .iter()
@@ -23,20 +23,55 @@ pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -
             _ => continue,
         };
         let item = ItemRef::Service(&service.name).to_string();
-        let source = format!("{item}.{field}.unread");
         for reason in unread {
             all.push(UnreadReference {
                 item: item.clone(),
-                source: source.clone(),
+                source: format!("{item}.{field}.unread"),
                 reason: reason.clone(),
+                cause: UnreadCause::Listed,
             });
         }
-        if let Some(node) = graph.node(&item) {
+    }
+    all
+}
+
+fn wiring_reference(service: &Service, field: &Path, reason: String) -> UnreadReference {
+    UnreadReference {
+        item: ItemRef::Service(&service.name).to_string(),
+        source: field.to_string(),
+        reason,
+        cause: UnreadCause::Wiring,
+    }
+}
+
+/// The reasons why services may have other dependencies than their `needs`, and then one entry for each other service
+/// that waits for such a service.
+pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -> Vec<UnreadReference> {
+    let mut all = list_unread_entries(blueprint);
+    let gaps = find_wiring_gaps(blueprint);
+    for gap in &gaps.stale {
+        all.push(wiring_reference(gap.service, &gap.at, gap.describe()));
+    }
+    // Without any address, a service cannot be using another datastore.
+    for gap in gaps
+        .unwired
+        .iter()
+        .filter(|gap| !matches!(gap.cause, UnwiredCause::NoAddress(_)))
+    {
+        all.push(wiring_reference(gap.service, &gap.field(), gap.describe()));
+    }
+
+    let mut direct = BTreeSet::new();
+    let mut starts = Vec::new();
+    let mut fields = Vec::new();
+    for reference in &all {
+        if let Some(node) = graph.node(&reference.item)
+            && direct.insert(node)
+        {
             starts.push((node, ()));
-            fields.push(source);
+            fields.push(reference.source.clone());
         }
     }
-    let direct: BTreeSet<_> = starts.iter().map(|(node, ())| *node).collect();
     for (node, reached) in graph.propagate(&starts, None).into_iter().enumerate() {
         let Some(reached) = reached.filter(|_| !direct.contains(&node)) else {
             continue;
@@ -47,6 +82,7 @@ pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -
             item: graph.names()[node].clone(),
             source: fields[reached.source].clone(),
             reason,
+            cause: UnreadCause::Dependency,
         });
     }
     all

@@ -29,4 +29,5 @@ mod reports;
 mod rules;
 mod schemas;
 mod terraform;
+mod wiring;
 mod workloads;

@@ -1,7 +1,7 @@
 //! The gaps in the call graph, as entries of "Not checked".
 
 use super::words;
-use crate::verdict::model::Assessment;
+use crate::verdict::model::{Assessment, UnreadCause};
 
 pub(super) fn list_references(assessment: &Assessment) -> Vec<String> {
     let mut lines = Vec::new();
@@ -9,7 +9,8 @@ pub(super) fn list_references(assessment: &Assessment) -> Vec<String> {
         let items = Vec::from_iter(alike.iter().map(|unread| &unread.item));
         lines.push(format!("{}: {}.", words::list_items(&items), alike[0].reason));
     }
-    if let Some(first) = assessment.unread_references.first() {
+    let mut references = assessment.unread_references.iter();
+    if let Some(first) = references.find(|unread| unread.cause == UnreadCause::Listed) {
         lines.push(format!(
             "To have hagen check such a workload, add the missing objects to the input. Or complete its `needs` in an \
              overlay and clear its list of unread references, as in `{}: []`.",

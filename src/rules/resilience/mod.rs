@@ -12,10 +12,12 @@ mod guard_ends_before_the_tries;
 mod inner_timeout_outlives_its_caller;
 mod last_try_is_cut_off;
 mod no_pod_may_be_left_out;
+mod no_variable_reaches_the_datastore;
 mod retries_multiply;
 mod route_leads_nowhere;
 mod serving_region_lacks_a_service;
 mod switch_lives_in_what_fails;
+mod variable_names_a_replaced_service;
 mod writes_are_tried_again;
 mod zone_failover_without_ejection;
 
@@ -37,5 +39,7 @@ pub(crate) static RULES: &[&Rule] = &[
     &external_call_unprotected::RULE,
     &switch_lives_in_what_fails::RULE,
     &serving_region_lacks_a_service::RULE,
+    &no_variable_reaches_the_datastore::RULE,
+    &variable_names_a_replaced_service::RULE,
     &fault_injected_for_everybody::RULE,
 ];

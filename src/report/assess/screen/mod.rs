@@ -59,7 +59,8 @@ impl<'a> ScreenParts<'a> {
             .filter(|scenario| board.shows_conditions(scenario));
         let conditions = shown.flat_map(conditions::list_conditions).collect();
 
-        let mut notes = Vec::from_iter(board.other_scenarios());
+        let mut notes = Vec::from_iter(notes::name_wiring_gaps(assessment));
+        notes.extend(board.other_scenarios());
         notes.extend(board.restore_note());
         notes.extend(notes::without_objective(assessment));
         notes.extend(imported.into_iter().flat_map(notes::scope));

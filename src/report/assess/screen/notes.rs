@@ -7,7 +7,7 @@ use crate::import::Imported;
 use crate::knowledge::catalog::catalog;
 use crate::report::assess::blocks::ReportBlock;
 use crate::report::assess::{reasons, summary, words};
-use crate::verdict::model::{Assessment, Row, Scenario};
+use crate::verdict::model::{Assessment, Row, Scenario, UnreadCause};
 use crate::verdict::standing::Standing;
 
 /// A list takes no further entry beyond this many characters.
@@ -119,6 +119,15 @@ fn abridged(label: &str, entries: &[String]) -> Option<String> {
         text = format!("{text}; {}", entry.trim_end_matches('.'));
     }
     Some(text + ".")
+}
+
+/// Names the services whose variables do not agree with their `needs`. Any verdict may be wrong for them.
+pub(super) fn name_wiring_gaps(assessment: &Assessment) -> Option<String> {
+    let references = assessment.unread_references.iter();
+    let gaps = references.filter(|unread| unread.cause == UnreadCause::Wiring);
+    let reasons = Vec::from_iter(gaps.map(|gap| gap.reason.clone()));
+    let text = abridged("These results may describe the wrong datastore", &reasons)?;
+    Some(format!("{text} `hagen check` says what to change."))
 }
 
 /// Names what was not checked where a count is not enough: an objective that the user has set, and any unread input

@@ -1,0 +1,169 @@
+//! Tells which item of a blueprint answers at a host.
+
+use std::collections::BTreeMap;
+
+use crate::blueprint::declared_stores::DeclaredStore;
+use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, PostgresRuntime, names, raw};
+use crate::knowledge::hosts::{HostMention, local_service};
+use crate::knowledge::keys::EngineHint;
+use crate::plan::component::Peer;
+use crate::plan::connections::connect;
+
+/// A datastore of the blueprint.
+pub(super) struct AddressedStore {
+    pub engine: EngineHint,
+    /// The name of its objects, if hagen runs it.
+    pub object: Option<String>,
+    /// False for an entry of `stores` without a `url`, which may answer at any host.
+    pub has_variables: bool,
+}
+
+/// Items go by their references, such as `postgres.main`.
+pub(super) struct HostOwners<'a> {
+    blueprint: &'a Blueprint,
+    pub stores: BTreeMap<String, AddressedStore>,
+    by_host: BTreeMap<String, String>,
+    /// Charts and operators begin the names of a datastore's other Services with these: `db-rw`, `db-headless`.
+    by_stem: BTreeMap<String, String>,
+}
+
+/// The Services through which clients reach a cluster.
+fn postgres_services(cluster: &Postgres) -> Vec<String> {
+    let name = &cluster.name;
+    let object = cluster.object();
+    let mut services = match cluster.runtime() {
+        PostgresRuntime::Cnpg => ["rw", "ro", "r"].map(|ending| format!("{object}-{ending}")).to_vec(),
+        PostgresRuntime::Patroni => vec![object, names::postgres_replicas(name), names::postgres_members(name)],
+        PostgresRuntime::External => return Vec::new(),
+    };
+    services.push(names::postgres_endpoint(name));
+    services.extend(cluster.has_pool().then(|| names::postgres_pool(name)));
+    services
+}
+
+/// A dependency without any settings.
+pub(super) fn plain_need(section: &str, name: &str) -> Need {
+    Need {
+        reference: format!("{section}.{name}"),
+        target: NeedTarget::of_section(section),
+        name: name.to_owned(),
+        spec: raw::Need::default(),
+    }
+}
+
+fn declared_engine(name: &str, store: &DeclaredStore) -> EngineHint {
+    let url = store.url.as_ref().map(|url| url.as_str());
+    let hint = EngineHint::from_name(store.engine.as_deref().or(url).unwrap_or(name));
+    // Such an entry has an engine that no hint knows, or describes the volume of an application.
+    if hint == EngineHint::Database && (store.engine.is_some() || !store.services.is_empty()) {
+        EngineHint::Other
+    } else {
+        hint
+    }
+}
+
+impl<'a> HostOwners<'a> {
+    pub(super) fn new(blueprint: &'a Blueprint) -> Self {
+        let mut owners = Self {
+            blueprint,
+            stores: BTreeMap::new(),
+            by_host: BTreeMap::new(),
+            by_stem: BTreeMap::new(),
+        };
+        for service in &blueprint.services {
+            owners.add_host(service.service_address().0, &owners.item_of_service(&service.name));
+        }
+        for (name, external) in &blueprint.spec.external {
+            owners.add_host(
+                names::host_and_port(external.url.as_str()).0,
+                &format!("external.{name}"),
+            );
+        }
+        owners.add_declared_stores();
+
+        for cluster in &blueprint.postgres {
+            let object = cluster.is_self_hosted().then(|| cluster.object());
+            owners.add_store(("postgres", &cluster.name), object, postgres_services(cluster));
+        }
+        for redis in &blueprint.redis {
+            let object = redis.is_self_hosted().then(|| redis.object());
+            let services = [redis.object(), names::redis_nodes(&redis.name)];
+            let services = services.into_iter().filter(|_| redis.on_kubernetes()).collect();
+            owners.add_store(("redis", &redis.name), object, services);
+        }
+        owners
+    }
+
+    fn add_host(&mut self, host: &str, item: &str) {
+        let host = host.to_ascii_lowercase();
+        let name = local_service(&host, &self.blueprint.namespace).unwrap_or(&host);
+        self.by_host.insert(name.to_owned(), item.to_owned());
+    }
+
+    fn add_store(&mut self, (section, name): (&str, &str), object: Option<String>, mut hosts: Vec<String>) {
+        let need = plain_need(section, name);
+        for region in &self.blueprint.regions {
+            if let Peer::Hosts(addresses) = connect(self.blueprint, region, &need).peer {
+                hosts.extend(addresses);
+            }
+        }
+        for host in &hosts {
+            self.add_host(host, &need.reference);
+        }
+
+        let store = AddressedStore {
+            engine: EngineHint::from_name(section),
+            object,
+            has_variables: true,
+        };
+        self.stores.insert(need.reference, store);
+    }
+
+    fn add_declared_stores(&mut self) {
+        for (name, store) in self.blueprint.declared_stores() {
+            let item = ItemRef::Store(name).to_string();
+            let url = store.url.as_ref().map(|url| url.as_str());
+            if let Some(url) = url {
+                self.add_host(names::host_and_port(url).0, &item);
+            }
+            // With a `url`, the name says nothing about its Services: it may be that of the Service that it replaces.
+            let parts = store.services.iter().chain(store.helpers.keys());
+            for stem in parts.map(|part| part.as_str()).chain(url.is_none().then_some(name)) {
+                self.by_stem.insert(stem.to_owned(), item.clone());
+            }
+
+            let addressed = AddressedStore {
+                engine: declared_engine(name, store),
+                object: None,
+                has_variables: url.is_some(),
+            };
+            self.stores.insert(item, addressed);
+        }
+    }
+
+    /// The pods of a datastore count as that datastore.
+    pub(super) fn item_of_service(&self, name: &str) -> String {
+        let store = self.blueprint.store_of_service(name);
+        // Without an engine, the entry describes the volume of an application.
+        match store.filter(|(_, store)| store.engine.is_some()) {
+            Some((store, _)) => ItemRef::Store(store).to_string(),
+            None => ItemRef::Service(name).to_string(),
+        }
+    }
+
+    pub(super) fn owner_of(&self, mention: &HostMention) -> Option<&str> {
+        let service = mention.local_service(&self.blueprint.namespace);
+        if let Some(item) = self.by_host.get(service.unwrap_or(&mention.host)) {
+            return Some(item);
+        }
+
+        // `db-admin` belongs to `db` only if it is used as the address of a datastore.
+        let service = service.filter(|_| mention.engine.is_some())?;
+        let stems = service.rmatch_indices('-').map(|(end, _)| &service[..end]);
+        let item = [service]
+            .into_iter()
+            .chain(stems)
+            .find_map(|stem| self.by_stem.get(stem));
+        item.map(String::as_str)
+    }
+}

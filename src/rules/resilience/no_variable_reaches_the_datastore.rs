@@ -1,0 +1,87 @@
+//! A service needs a datastore, but none of its variables leads there.
+//!
+//! # What it finds
+//! A service on Kubernetes needs a datastore. No variable takes the address from that dependency, and no variable or argument
+//! names its host. The service cannot be expected to read hagen's own variable, such as `MAIN_HOST`, for one of these reasons:
+//!
+//! - It is adopted, or keeps its `variables`.
+//! - It has `security.profile: image`, as third-party images do.
+//! - A general variable, such as `DB_HOST` or `DATABASE_URL`, names another datastore.
+//! - It overrides hagen's variable.
+//! - The blueprint has no address for the datastore, and the rendered Terraform does not create it.
+//!
+//! hagen does not read your ConfigMaps and Secrets here. It assumes that they hold the address of a datastore that it does not run.
+//!
+//! # Why it matters
+//! The application keeps using its former database, while the backups, alerts and verdicts describe a database that it never opens.
+//! An address in your own ConfigMap or Secret does not follow a regional failover.
+//!
+//! # Example
+//! ```yaml
+//! services:
+//!   web:
+//!     needs: {postgres.main: {}}
+//!     kubernetes:
+//!       keep: [variables]
+//!       container: {envFrom: [{configMapRef: {name: web-settings}}]}
+//! ```
+//!
+//! # Fix
+//! Copy the existing data first. Then set the variable that the image reads, and do the same for its login:
+//! `env: {DB_HOST: {from: postgres.main, text: "{host}"}}`. For a whole URL, set `env: DATABASE_URL` in the dependency.
+//! If the image does read `MAIN_HOST`, set that name in the same way.
+//!
+//! # Source
+//! Kubernetes, "Define Environment Variables for a Container".
+
+use crate::plan::wiring::{UnwiredCause, UnwiredNeed, address_placeholder, find_wiring_gaps};
+use crate::rules::prelude::*;
+
+pub(crate) static RULE: Rule = Rule {
+    id: "RT103",
+    name: "no-variable-reaches-the-datastore",
+    group: Group::Resilience,
+    level: Level::Warning,
+    security: false,
+    fields: &["services.*.needs", "services.*.env"],
+    check: Check::Blueprint(find_unwired_needs),
+};
+
+fn find_unwired_needs(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+    for gap in find_wiring_gaps(blueprint).unwired {
+        let label = match &gap.cause {
+            UnwiredCause::NoVariables => "sets no variable in an imported workload".to_owned(),
+            UnwiredCause::OwnNames(name) => format!("sets `{name}`, but nothing shows that the image reads it"),
+            UnwiredCause::Overridden(name) => format!("would set `{name}`, but the service overrides it"),
+            UnwiredCause::NoAddress(reason) => format!("sets no host, because {reason}"),
+        };
+        let finding = RULE.finding(Place::Key(gap.field()), gap.describe()).label(label);
+
+        if matches!(gap.cause, UnwiredCause::NoAddress(_)) {
+            let fix = format!(
+                "add the `endpoint` of `{}`, or pass its address in `env` or `secrets`",
+                gap.need.reference
+            );
+            findings.push(finding.because("the pods cannot connect without an address").fix(fix));
+        } else {
+            findings.push(with_wiring_advice(blueprint, gap, finding));
+        }
+    }
+}
+
+fn with_wiring_advice(blueprint: &Blueprint, gap: UnwiredNeed<'_>, mut finding: Diagnostic) -> Diagnostic {
+    let store = &gap.need.reference;
+    let mut reason = format!("the backups and verdicts of `{store}` do not cover data that is written elsewhere");
+    if let Some(rival) = gap.rival {
+        finding = finding.also(Place::Value(rival), "names another host");
+    } else if !gap.unread.is_empty() {
+        let objects = Vec::from_iter(gap.unread.iter().map(|name| format!("`{name}`")));
+        reason += &format!("; hagen has not read {}, which may hold an address", objects.join(", "));
+    }
+
+    let placeholder = address_placeholder(blueprint, store);
+    finding.because(reason).fix(format!(
+        "copy any existing data to `{store}`, and then give the service the variable that its image reads: \
+         `env: {{YOUR_VARIABLE: {{from: {store}, text: \"{placeholder}\"}}}}`; do the same for the login"
+    ))
+}
