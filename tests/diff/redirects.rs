@@ -284,3 +284,9 @@ fn a_first_address_may_replace_a_default() {
     let after = blueprint(MAPPED, &format!("{database}\n{MAIN}"));
     assert_verdicts(&blueprint("", database), &after, ["unrated"; 2]);
 }
+
+#[test]
+fn a_database_name_that_moves_to_the_config_map_is_compared() {
+    let before = blueprint("kubernetes: {container: {env: [{name: DB_NAME, value: notes}]}}", "");
+    assert_verdicts(&before, &blueprint("env: {DB_NAME: drafts}", ""), ["unrated"; 2]);
+}

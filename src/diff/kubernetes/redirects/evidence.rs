@@ -178,6 +178,10 @@ impl<'a> WorkloadSides<'a> {
         }
     }
 
+    pub(super) fn is_removed(&self, key: &SettingKey) -> bool {
+        !self.new.values.contains_key(key)
+    }
+
     fn is_private(&self, key: &SettingKey) -> bool {
         key.variable().is_some_and(|name| self.directory.is_private_name(name))
     }

@@ -101,7 +101,7 @@ fn rate_workload(id: &Id, sides: &WorkloadSides<'_>, holders: &[usize], comparis
     let differences = &mut comparison.differences;
     for redirect in sides.find_redirects() {
         let rating = rate_redirect(&redirect, redirect.to.and_then(|place| sides.empty_store(place)));
-        if redirect.to.is_none() && is_foreign(differences, holders, redirect.setting) {
+        if sides.is_removed(redirect.setting) && is_foreign(differences, holders, redirect.setting) {
             continue;
         }
         // The variable that goes comes first, because users name it in `--accept-unrated`.
