@@ -22,15 +22,15 @@
 //! | [`blueprint`] | defines the language (`raw`) and its schema, and resolves references and defaults | `document`, `diagnostics`, `knowledge`, `kubernetes` |
 //! | [`plan`] | derives what will exist: components in their order of start, connections, secrets, prerequisites, alerts | `blueprint`, `document`, `diagnostics`, `knowledge`, `kubernetes` |
 //! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `admission`, `assess`, `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
-//! | `admission` | refuses Kubernetes fields that the API server would reject, or that would undo a guarantee | `blueprint`, `diagnostics`, `document`, `plan`, `render`, `scan`, `kubernetes` |
+//! | `admission` | refuses Kubernetes fields that the API server would reject, or that would undo a guarantee | `blueprint`, `diagnostics`, `document`, `plan`, `render`, `scan`, `knowledge`, `kubernetes` |
 //! | `assess` | derives how long things take, each time with its source | `blueprint`, `diagnostics`, `document`, `plan`, `knowledge`, `kubernetes` |
-//! | `procedure` | derives the steps of a region's recovery, with their commands and checks | `assess`, `blueprint`, `document`, `plan` |
+//! | `procedure` | derives the steps of a region's recovery, with their commands and checks | `assess`, `blueprint`, `document`, `plan`, `kubernetes` |
 //! | `verdict` | compares the derived times with the targets, and finds what would fix them | `assess`, `blueprint`, `document`, `plan`, `procedure` |
-//! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure`, `verdict`, `kubernetes` |
+//! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure`, `verdict`, `knowledge`, `kubernetes` |
 //! | [`scan`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics`, `knowledge`, `kubernetes` |
 //! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `assess`, `blueprint`, `document`, `diagnostics`, `scan`, `plan`, `render`, `verdict`, `knowledge`, `kubernetes` |
 //! | [`policies`] | evaluates the user's Rego policies | `blueprint`, `document`, `diagnostics`, `env`, `render`, `rules` |
-//! | [`verify`] | reads the rendered bytes back, each file and then the references between files | `render`, `blueprint`, `document`, `diagnostics`, `scan`, `rules`, `knowledge` |
+//! | [`verify`] | reads the rendered bytes back, each file and then the references between files | `render`, `blueprint`, `document`, `diagnostics`, `scan`, `rules`, `knowledge`, `kubernetes` |
 //! | [`mod@write`] | writes all files to a directory, or none | `document`, `render`, `env` |
 //! | [`state`] | reads what is deployed: from files, from git, and with the feature `live` from running systems | `document`, `diagnostics`, `write`, `knowledge`, `kubernetes` |
 //! | [`diff`] | compares rendered with deployed, and rates the risk of each change | `blueprint`, `document`, `render`, `scan`, `state`, `verify`, `verdict`, `knowledge`, `kubernetes` |

@@ -58,6 +58,7 @@ fn add_plan_problems(files: &Files, mut loaded: Loaded) -> Loaded {
     if let Some(blueprint) = &loaded.blueprint {
         loaded.problems.extend(plan::problems(blueprint));
         loaded.problems.extend(admission::check_blocks(blueprint));
+        loaded.problems.extend(admission::check_clusters(blueprint));
         // What runs can be assessed, even if its fields are newer than hagen's schemas.
         if !files.is_generated {
             loaded.problems.extend(admission::check_adopted(blueprint));

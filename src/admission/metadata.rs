@@ -20,6 +20,9 @@ const RELEASE_ANNOTATIONS: [&str; 5] = [
     "kustomize.toolkit.fluxcd.io/substitute",
 ];
 
+pub(super) const LABEL_FORM: &str =
+    "use at most 63 letters, digits, `-`, `_` and `.`, with a letter or a digit at each end";
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum MetadataOwner {
     Pod,
@@ -61,8 +64,7 @@ impl BlockReview<'_> {
     fn check_label_syntax(&mut self, at: &Path, labels: &Value) {
         for (key, value) in FieldMap::new(labels).0 {
             if !is_label_key(key) || !is_label_value(str_or_empty(value)) {
-                let fix = "use at most 63 letters, digits, `-`, `_` and `.`, with a letter or a digit at each end";
-                self.reject(&at.key(key), "this is not a valid label", fix);
+                self.reject(&at.key(key), "this is not a valid label", LABEL_FORM);
             }
         }
     }
@@ -126,6 +128,6 @@ impl BlockReview<'_> {
     }
 }
 
-fn is_own_key(key: &str) -> bool {
+pub(super) fn is_own_key(key: &str) -> bool {
     key.starts_with("hagen.dev/")
 }

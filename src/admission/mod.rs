@@ -2,6 +2,7 @@
 //!
 //! It judges each pod as it will be rendered, and reports at the line that gives the value.
 
+mod clusters;
 mod containers;
 mod metadata;
 mod reserved;
@@ -18,10 +19,11 @@ use crate::blueprint::{Blueprint, storage};
 use crate::diagnostics::{Diagnostic, limit};
 use crate::plan::calls::kubernetes_workloads;
 use crate::render::blocks::{DerivedPod, PodMerge};
+pub(crate) use clusters::check_clusters;
 use review::BlockReview;
 pub(crate) use schema::check_adopted;
 
-/// The problems of all `kubernetes` blocks.
+/// The problems of the `kubernetes` blocks of all services.
 pub(crate) fn check_blocks(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut problems = Vec::new();
     if kubernetes_workloads(blueprint).all(|service| service.block.is_none()) {

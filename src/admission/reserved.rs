@@ -1,8 +1,7 @@
 //! Refuses the fields of a block that hagen derives, or that would undo a guarantee.
 
-use super::review::BlockReview;
+use super::review::{BlockReview, dotted_path};
 use crate::blueprint::block::{KeptPart, PROBES};
-use crate::document::Path;
 use crate::kubernetes::tree::str_or_empty;
 use crate::path;
 
@@ -84,10 +83,6 @@ const HARMFUL: [(&str, &str, &str); 7] = [
         "add sidecars to `pod.containers`",
     ),
 ];
-
-fn dotted_path(field: &str) -> Path {
-    field.split('.').fold(Path::root(), |at, key| at.key(key))
-}
 
 impl BlockReview<'_> {
     pub(super) fn check_reserved_fields(&mut self) {

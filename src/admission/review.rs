@@ -11,6 +11,10 @@ pub(super) struct BlockReview<'a> {
     pub problems: Vec<Diagnostic>,
 }
 
+pub(super) fn dotted_path(field: &str) -> Path {
+    field.split_terminator('.').fold(Path::root(), |at, key| at.key(key))
+}
+
 /// An item of a list has no key of its own, so its first field stands for it. `None` if it is no item.
 pub(super) fn item_place(at: &Path, value: &Value) -> Option<Place> {
     let Step::Index(_) = at.steps().last()? else {

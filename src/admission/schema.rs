@@ -66,7 +66,11 @@ fn check_parts(service: &Service, block: &Value, source: &dyn Fn(&Path) -> Path)
         for violation in KUBERNETES_SCHEMAS.validate_definition(schema, value) {
             let field = path![part].join(&violation.steps);
             if !is_filled_in(service, &field, &violation.breach) {
-                problems.push(describe_violation(service, part, source(&field), &violation));
+                let problem = describe_violation(part, source(&field), &violation);
+                problems.push(match intended_part(service, part, &violation) {
+                    Some(other) => problem.fix(format!("move it from `{part}` to `{other}`")),
+                    None => problem,
+                });
             }
         }
         let mut literals = Vec::new();
@@ -86,17 +90,26 @@ fn is_filled_in(service: &Service, field: &Path, breach: &Breach<'_>) -> bool {
     }
 }
 
-fn describe_violation(service: &Service, part: &str, at: Path, violation: &Violation<'_, Value>) -> Diagnostic {
+/// The other part of a block that has a field which is unknown in this part.
+fn intended_part(service: &Service, part: &str, violation: &Violation<'_, Value>) -> Option<&'static str> {
+    let Breach::Unknown(_) = violation.breach else {
+        return None;
+    };
+    let [Step::Key(key)] = violation.steps.as_slice() else {
+        return None;
+    };
+    let has_key = |(other, schema): &(&str, &str)| *other != part && KUBERNETES_SCHEMAS.has_field(schema, key);
+    part_schemas(service).into_iter().find(has_key).map(|(other, _)| other)
+}
+
+pub(super) fn describe_violation(part: &str, at: Path, violation: &Violation<'_, Value>) -> Diagnostic {
     let invalid = format!("`{at}` has an invalid value");
     let (title, fix) = match &violation.breach {
         Breach::Unknown(hint) => {
-            let key = violation.key.map_or("", |(key, ())| key);
-            let has_key = |(other, schema): &(&str, &str)| *other != part && KUBERNETES_SCHEMAS.has_field(schema, key);
-            let fix = match (part_schemas(service).into_iter().find(has_key), hint) {
-                (Some((other, _)), _) if violation.steps.len() == 1 => format!("move it from `{part}` to `{other}`"),
-                (_, Some(FieldHint::Spelling(near))) => format!("did you mean `{near}`?"),
-                (_, Some(FieldHint::Place(place))) => format!("move it to `{part}.{place}`"),
-                (_, None) => "remove it; `kubectl explain` lists the fields".to_owned(),
+            let fix = match hint {
+                Some(FieldHint::Spelling(near)) => format!("did you mean `{near}`?"),
+                Some(FieldHint::Place(place)) => format!("move it to `{part}.{place}`"),
+                None => "remove it; `kubectl explain` lists the fields".to_owned(),
             };
             let title = format!("`{at}` is not a field that Kubernetes has here");
             return Diagnostic::error("BP640", Place::Key(at), title).fix(fix);
@@ -120,8 +133,11 @@ fn describe_violation(service: &Service, part: &str, at: Path, violation: &Viola
                 Vec::from_iter(choices.iter().map(str_or_empty)).join(", ")
             ),
         ),
-        // These schemas have no other pattern.
-        Breach::Pattern(_) => (invalid, "use a quantity such as `500m`, `2` or `512Mi`".to_owned()),
+        // The pattern of a quantity is too long to read.
+        Breach::Pattern(pattern) if pattern.contains("KMGTPE") => {
+            (invalid, "use a quantity such as `500m`, `2` or `512Mi`".to_owned())
+        }
+        Breach::Pattern(pattern) => (invalid, format!("use a value that matches `{pattern}`")),
         Breach::Constraint(message) => (
             format!("{invalid}: {message}"),
             "look it up with `kubectl explain`".to_owned(),
@@ -136,7 +152,7 @@ fn describe_violation(service: &Service, part: &str, at: Path, violation: &Viola
 }
 
 /// Finds what `verify` would take for a credential. `name` is the value's key, or the name of its variable.
-fn find_credentials(value: &Value, name: &str, at: &Path, found: &mut Vec<Path>) {
+pub(super) fn find_credentials(value: &Value, name: &str, at: &Path, found: &mut Vec<Path>) {
     match value {
         Value::String(text) if credential::is_credential_name(name) && credential::is_literal(text) => {
             found.push(at.clone());
@@ -160,7 +176,7 @@ fn find_credentials(value: &Value, name: &str, at: &Path, found: &mut Vec<Path>)
     }
 }
 
-fn describe_credential(at: Path) -> Diagnostic {
+pub(super) fn describe_credential(at: Path) -> Diagnostic {
     let title = format!("`{at}` appears to contain a credential");
     Diagnostic::error("BP014", Place::Value(at), title)
         .because("a secret in a blueprint would be copied into every clone and every rendered file (R-PG-22)")

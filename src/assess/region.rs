@@ -7,7 +7,6 @@ use super::people::{self, Alarm};
 use super::survival::readiness::start_step;
 use super::survival::standby::delayed_replay_time;
 use super::time::Time;
-use crate::blueprint::cloudnative::SWITCHOVER_DELAY;
 use crate::blueprint::raw::{HealthCheck, OwnPhase, Scenario, Supabase, Tier};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, ItemRef, Postgres, PostgresRole, PostgresRuntime, Targets, names, service};
@@ -126,18 +125,19 @@ pub(crate) fn lost_archive_time(cluster: &Postgres, count: u64) -> Estimate {
 }
 
 /// The members stop.
-pub(crate) fn stop_time(cluster: &Postgres) -> Estimate {
-    let source = format!("switchoverDelay {SWITCHOVER_DELAY} s for a shutdown (X-RC-130)");
+pub(crate) fn stop_time(blueprint: &Blueprint, cluster: &Postgres) -> Estimate {
+    let delay = blueprint.merged_cluster(cluster).switchover_delay();
+    let source = format!("switchoverDelay {delay} s for a shutdown (X-RC-130)");
     match cluster.runtime() {
-        PostgresRuntime::Cnpg => Estimate::up_to(SWITCHOVER_DELAY, source),
+        PostgresRuntime::Cnpg => Estimate::up_to(delay, source),
         PostgresRuntime::Patroni | PostgresRuntime::External => restart_time(cluster),
     }
 }
 
 /// A primary stops, and its members start as standbys.
-pub(crate) fn demotion_time(cluster: &Postgres) -> Estimate {
+pub(crate) fn demotion_time(blueprint: &Blueprint, cluster: &Postgres) -> Estimate {
     match cluster.runtime() {
-        PostgresRuntime::Cnpg => stop_time(cluster).then(pod_start_time(1)),
+        PostgresRuntime::Cnpg => stop_time(blueprint, cluster).then(pod_start_time(1)),
         PostgresRuntime::Patroni | PostgresRuntime::External => restart_time(cluster),
     }
 }

@@ -99,6 +99,12 @@ impl RecoveryResource {
 }
 
 impl Requirement {
+    /// The same requirement, decided by another field. It gets the fix only if it is unmet.
+    pub(crate) fn moved_to(&self, at: &Path, fix: impl Into<String>) -> Self {
+        let fix = self.is_unmet().then(|| fix.into());
+        self.resource.requirement(self.status, at, self.reason.clone(), fix)
+    }
+
     /// Whether it is lost or unknown.
     pub(crate) fn is_unmet(&self) -> bool {
         self.status > RequirementStatus::Assumed

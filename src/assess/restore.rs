@@ -3,16 +3,29 @@
 use super::constants::{BARMAN_WAL_FETCH, PGBACKREST_WAL_FETCH, RESTORE, RESTORE_FINISH};
 use super::derivation::{Derivation, Term, UNSET};
 use super::region::copy_time;
-use super::survival::backup::undersized_volume;
+use super::requirement::RecoveryResource::{Backup, Images};
+use super::requirement::Requirement;
+use super::survival::backup::{stopped_schedule, undersized_volume};
 use super::survival::standby::wal_replay_time;
 use super::time::{Bound, Time};
-use crate::blueprint::cron::Schedule;
+use crate::blueprint::cron::{Schedule, schedule_gap};
 use crate::blueprint::postgres_settings::archive_timeout;
 use crate::blueprint::raw::{PostgresBackup, Strategy};
 use crate::blueprint::units::{Bytes, Duration};
 use crate::blueprint::{BackupType, Blueprint, ItemRef, Postgres, Redis, Region, strategy};
 use crate::path;
 use crate::plan::alerts::time::longest_gap;
+
+/// The period of a ScheduledBackup with `@every`, which `backup.full` cannot express.
+pub(crate) fn fixed_backup_period(blueprint: &Blueprint, cluster: &Postgres) -> Option<Duration> {
+    let schedule = blueprint
+        .merged_cluster(cluster)
+        .block
+        .scheduled_backup
+        .spec
+        .field("schedule");
+    schedule_gap(schedule.as_str().filter(|text| text.starts_with("@every"))?).ok()?
+}
 
 /// The longest time without a backup of any type.
 fn base_interval(backup: &PostgresBackup) -> Duration {
@@ -109,18 +122,36 @@ pub(crate) fn data_restore_time(blueprint: &Blueprint, cluster: &Postgres, newes
     let backup = cluster.spec.backup.as_ref().filter(|_| cluster.is_self_hosted())?;
     let item = ItemRef::Postgres(&cluster.name).to_string();
     let mut copied = Derivation::from(copy_time(cluster).to_term("copy", "the backup is copied"));
-    let mut period = base_interval(backup).millis();
+    let fixed_period = fixed_backup_period(blueprint, cluster);
+    let mut period = fixed_period.unwrap_or_else(|| base_interval(backup)).millis();
     if newest_is_bad {
         copied = copied.then(copy_time(cluster).to_term("copy", "the previous backup is copied"));
-        period += longest_gap(&backup.full).millis();
+        period += fixed_period.unwrap_or_else(|| longest_gap(&backup.full)).millis();
     }
     let period = Duration::from_millis(period);
     let fetched = copied.then(fetch_time(blueprint, cluster, backup, period));
     let derived = fetched.then(replay_time(cluster, backup, period));
     let measured = RESTORE.to_term(blueprint, &item);
-    Some(if measured.time.bound == Bound::Known && !newest_is_bad {
+    let time = if measured.time.bound == Bound::Known && !newest_is_bad {
         measured.replacing(derived.time).into()
     } else {
         derived
-    })
+    };
+    Some(time.requiring(restore_doubts(blueprint, cluster)))
+}
+
+/// The settings of an existing CloudNativePG Cluster that leave the time of a restore open.
+pub(crate) fn restore_doubts(blueprint: &Blueprint, cluster: &Postgres) -> Vec<Requirement> {
+    let merged = blueprint.merged_cluster(cluster);
+    let mut doubts = Vec::new();
+    if let Some(at) = stopped_schedule(merged) {
+        let reason = "no new base backup is made, so nothing limits the WAL that a restore replays";
+        doubts.push(Backup.unknown(&at, reason, format!("remove `{at}`")));
+    }
+    if cluster.uses_cnpg() && !merged.names_image() {
+        let at = path!["postgres", cluster.name, "image"];
+        let reason = "hagen plans no restore with the operator's default image, which may be a later major version";
+        doubts.push(Images.unknown(&at, reason, format!("set `{at}` to the image that the instances run")));
+    }
+    doubts
 }

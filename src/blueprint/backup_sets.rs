@@ -34,13 +34,29 @@ pub(crate) struct BackupSet<'a> {
 }
 
 impl BackupSet<'_> {
-    pub(crate) fn schedule_field(&self) -> Path {
-        self.origin.key(match self.method {
-            Method::Pgbackrest | Method::Barman | Method::Dump => "full",
-            Method::RedisSnapshot | Method::MemorystoreExport => "snapshot",
-            Method::ObjectCopy | Method::SecretCopy => "copy",
-        })
+    pub(crate) fn schedule_field(&self, blueprint: &Blueprint) -> Path {
+        match self.method {
+            Method::Barman if has_own_schedule(blueprint, self.name) => {
+                path![
+                    "postgres",
+                    self.name,
+                    "kubernetes",
+                    "scheduledBackup",
+                    "spec",
+                    "schedule"
+                ]
+            }
+            Method::Pgbackrest | Method::Barman | Method::Dump => self.origin.key("full"),
+            Method::RedisSnapshot | Method::MemorystoreExport => self.origin.key("snapshot"),
+            Method::ObjectCopy | Method::SecretCopy => self.origin.key("copy"),
+        }
     }
+}
+
+/// Whether the block of a Cluster overrides `backup.full`.
+fn has_own_schedule(blueprint: &Blueprint, cluster: &str) -> bool {
+    let block = blueprint.extensions().cnpg_block(cluster);
+    block.is_some_and(|block| block.scheduled_backup.spec.field("schedule").is_string())
 }
 
 /// A prefix in a bucket that one tool writes and expires.
@@ -119,6 +135,7 @@ pub(crate) fn backup_directories<'a>(
 fn postgres_backup_set<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> Option<BackupSet<'a>> {
     let backup = cluster.spec.backup.as_ref().filter(|_| cluster.is_self_hosted())?;
     let system = &blueprint.name;
+    let merged = blueprint.merged_cluster(cluster);
     let runs_in = |region: &Region| cluster.role(region).is_some();
     let (method, directories) = match cluster.runtime() {
         PostgresRuntime::Patroni => (
@@ -132,21 +149,33 @@ fn postgres_backup_set<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> O
             backup_directories(blueprint, &backup.to, runs_in, |region, to| {
                 format!(
                     "{}/{}",
-                    cluster.archive_path(system, to),
-                    cluster.server_name(&region.name)
+                    merged.archive_path(system, to),
+                    merged.server_name(&region.name)
                 )
             }),
         ),
         PostgresRuntime::External => return None,
     };
     let origin = path!["postgres", cluster.name, "backup"];
+    let retention_field = if merged.block.object_store.spec.field("retentionPolicy").is_string() {
+        path![
+            "postgres",
+            cluster.name,
+            "kubernetes",
+            "objectStore",
+            "spec",
+            "retentionPolicy"
+        ]
+    } else {
+        origin.key("retention")
+    };
     Some(BackupSet {
         name: &cluster.name,
         method,
         to: &backup.to,
         schedule: &backup.full,
         retention: backup.retention,
-        retention_field: origin.key("retention"),
+        retention_field,
         origin,
         directories,
     })

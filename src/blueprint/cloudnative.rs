@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::units::Bytes;
+use super::units::{Bytes, Duration};
 use super::{Blueprint, Postgres, Region, cron, names, raw};
 
 /// The port of the members and of the pool. The operator allows no other.
@@ -13,6 +13,8 @@ pub(crate) const STATUS_PORT: u16 = 8000;
 pub(crate) const METRICS_PORT: u16 = 9187;
 /// The name of the plugin that archives and backs up.
 pub(crate) const PLUGIN: &str = "barman-cloud.cloudnative-pg.io";
+/// The fields of an ObjectStore's `configuration` that say how Barman logs in.
+pub(crate) const ARCHIVE_CREDENTIALS: [&str; 3] = ["s3Credentials", "azureCredentials", "googleCredentials"];
 /// The label with the name of the Cluster, on its members, jobs and pools.
 pub(crate) const CLUSTER_LABEL: &str = "cnpg.io/cluster";
 /// The label with the name of the Pooler, on its pods.
@@ -22,13 +24,19 @@ pub(crate) const ROLE_LABEL: &str = "cnpg.io/instanceRole";
 /// The annotation that names the members whose PostgreSQL must not run (F-CN-130).
 pub(crate) const FENCED: &str = "cnpg.io/fencedInstances";
 pub(crate) const EVERY_MEMBER: &str = r#"["*"]"#;
+/// The annotation that lets a new Cluster archive into a directory that is not empty.
+pub(crate) const SKIP_ARCHIVE_CHECK: &str = "cnpg.io/skipEmptyWalArchiveCheck";
+/// The name under which a Cluster knows the archive that it is restored from. No region can have it.
+pub(crate) const RESTORE_SOURCE: &str = "backups_to_restore";
 /// The key under which the operator expects a password. The role's name is under `username`.
 pub(crate) const PASSWORD: &str = "password";
 /// The role that other regions replicate as.
 pub(crate) const REPLICATION: &str = names::SQL_ROLES[1];
-/// After so many seconds the operator stops waiting for an old primary to shut down. Its default is an hour (F-CN-121).
-pub(crate) const SWITCHOVER_DELAY: u64 = 60;
 
+/// The operator's own `archive_timeout`.
+pub(crate) const OPERATOR_ARCHIVE_TIMEOUT: Duration = Duration::from_secs(300);
+/// Stands for the retention of an archive in which nothing expires.
+pub(crate) const ENDLESS_RETENTION: Duration = Duration::from_secs(36_500 * 86_400);
 /// The memory of a member where none is written.
 pub(crate) const MEMORY: Bytes = Bytes::new(1 << 30);
 
@@ -91,16 +99,30 @@ pub(crate) fn operator_schedule(time: &raw::Cron) -> String {
     format!("0 {}", cron::to_portable(time.as_str()))
 }
 
-/// The directory of a region's archive in one generation.
-pub(crate) fn server_name(region: &str, generation: u32) -> String {
+/// The times of a ScheduledBackup without their seconds. The first field is the second even if there are only five,
+/// so `0 15 * * *` runs at a quarter past every hour. `@every` has no such form.
+pub(crate) fn read_operator_schedule(schedule: &str) -> Option<raw::Cron> {
+    let fields: Vec<&str> = schedule.split_whitespace().collect();
+    let time = match fields.len() {
+        1 => fields[0].to_owned(),
+        5 => format!("{} *", fields[1..].join(" ")),
+        6 => fields[1..].join(" "),
+        _ => return None,
+    };
+    cron::Schedule::parse(&time).ok()?;
+    Some(raw::Cron::new(cron::to_numeric(&time).ok()?))
+}
+
+/// The name of an archive's directory in one generation.
+pub(super) fn server_name(stem: &str, generation: u32) -> String {
     if generation == 0 {
-        region.to_owned()
+        stem.to_owned()
     } else {
-        format!("{region}-g{generation}")
+        format!("{stem}-g{generation}")
     }
 }
 
-/// The region and the generation of such a directory.
+/// The stem and the generation of such a directory.
 pub(crate) fn split_server_name(name: &str) -> (&str, u32) {
     let parts = name
         .rsplit_once("-g")
@@ -108,35 +130,57 @@ pub(crate) fn split_server_name(name: &str) -> (&str, u32) {
     parts.unwrap_or((name, 0))
 }
 
-/// The Cluster that holds a restored copy. The operator allows 50 characters, so the word replaces the prefix.
-pub(crate) fn restored_name(name: &str) -> String {
-    format!("restored-{name}")
-}
+impl raw::Postgres {
+    /// The Cluster's name, if `instance.id` sets it. At a provider, that field names no Kubernetes object.
+    pub(crate) fn cluster_id(&self) -> Option<&str> {
+        let id = self.instance.as_ref().filter(|_| self.uses_cnpg())?.id.as_ref()?;
+        Some(id.as_str())
+    }
 
-/// The Cluster of a scheduled test restore. The job deletes it, so it must differ from the copy that people make.
-pub(crate) fn verified_name(name: &str) -> String {
-    format!("verified-{name}")
-}
-
-/// The Service through which other regions reach a cluster's pool.
-pub(crate) fn pool_endpoint(name: &str) -> String {
-    format!("{}-endpoint", names::postgres_pool(name))
+    /// [`Postgres::object`] for a cluster that is not resolved yet.
+    pub(crate) fn object_name(&self, name: &str) -> String {
+        self.cluster_id().map_or_else(|| names::postgres(name), str::to_owned)
+    }
 }
 
 impl Postgres {
-    /// The directory of a region's archive. Every region has its own, because each Cluster archives.
+    /// The directory of a region's archive, unless `backup.serverNames` names another. Every region has its own,
+    /// because each Cluster archives.
     pub fn server_name(&self, region: &str) -> String {
-        server_name(region, self.spec.backup.as_ref().map_or(0, |backup| backup.generation))
+        server_name(&self.default_server_stem(region), self.backup_generation())
     }
 
-    /// The path in a bucket below which every region and generation has its directory.
-    pub(crate) fn archive_path(&self, system: &str, destination: &raw::Destination) -> String {
-        let base = destination
-            .path
-            .as_ref()
-            .map_or("", |path| path.as_str())
-            .trim_end_matches('/');
-        format!("{base}/{system}/cloudnative-pg/{}", self.object())
+    /// Existing Clusters often share a path, so the region alone would not keep their archives apart.
+    pub(super) fn default_server_stem(&self, region: &str) -> String {
+        match self.spec.cluster_id() {
+            Some(id) => format!("{id}-{region}"),
+            None => region.to_owned(),
+        }
+    }
+
+    pub(super) fn backup_generation(&self) -> u32 {
+        self.spec.backup.as_ref().map_or(0, |backup| backup.generation)
+    }
+
+    /// The Cluster that holds a restored copy. The operator allows 50 characters, so the word replaces `postgres-`.
+    pub(crate) fn restored_object(&self) -> String {
+        format!("restored-{}", self.spec.cluster_id().unwrap_or(&self.name))
+    }
+
+    /// The Cluster of a scheduled test restore. The job deletes it, so it must differ from the copy that people make.
+    pub(crate) fn verified_object(&self) -> String {
+        format!("verified-{}", self.spec.cluster_id().unwrap_or(&self.name))
+    }
+
+    /// The Service through which other regions reach its pool.
+    pub(crate) fn pool_endpoint_object(&self) -> String {
+        format!("{}-endpoint", self.pool_object())
+    }
+
+    /// The image of jobs and sidecars that need the client programs. A catalog's images are unknown to hagen.
+    pub(crate) fn client_image(&self) -> Option<raw::Image> {
+        let default = || default_image(self.spec.version).map(raw::Image::new);
+        self.spec.image.clone().or_else(default)
     }
 
     /// The address at which other regions reach this region's pool.
@@ -173,32 +217,12 @@ impl Postgres {
     /// The operator's labels on the pods of the pool, or on the members and the jobs that create them.
     pub(crate) fn operator_selector(&self, pool: bool) -> BTreeMap<String, String> {
         if pool {
-            return BTreeMap::from([(POOL_LABEL.to_owned(), names::postgres_pool(&self.name))]);
+            return BTreeMap::from([(POOL_LABEL.to_owned(), self.pool_object())]);
         }
         BTreeMap::from([
             (CLUSTER_LABEL.to_owned(), self.object()),
             (names::COMPONENT.to_owned(), "database".to_owned()),
         ])
-    }
-
-    /// Whether the operator promotes only a standby that is known to have every confirmed commit (F-CN-122).
-    pub(crate) fn has_failover_quorum(&self) -> bool {
-        let zero_rpo = self.targets.rpo.is_some_and(|rpo| rpo.millis() == 0);
-        match self.spec.replication {
-            raw::Replication::Asynchronous => false,
-            raw::Replication::Synchronous => zero_rpo,
-            raw::Replication::SynchronousStrict | raw::Replication::Quorum => true,
-        }
-    }
-
-    /// The Secrets that hold a role's name and password, each with the role.
-    pub(crate) fn login_secrets(&self) -> impl Iterator<Item = (&raw::SecretRef, &str)> {
-        let replication = self
-            .spec
-            .cross_region
-            .as_ref()
-            .map(|_| (&self.credentials.replication, REPLICATION));
-        std::iter::once((&self.credentials.application, self.user.as_str())).chain(replication)
     }
 }
 
@@ -255,23 +279,6 @@ impl Blueprint {
         self.spec
             .backup
             .get(cluster.spec.backup.as_ref()?.to.first()?.parts().1)
-    }
-
-    /// The archive from which a cluster without data starts.
-    pub(crate) fn restored_archive(&self, cluster: &Postgres) -> Option<String> {
-        let backup = cluster.spec.backup.as_ref()?;
-        let mut lost = self
-            .spec
-            .lost_regions
-            .iter()
-            .filter(|(_, region)| region.role == raw::RegionRole::Primary);
-        let lost = lost.next().filter(|_| lost.next().is_none()).map(|(name, _)| name);
-        let region = backup
-            .restore_region
-            .as_ref()
-            .or(lost)
-            .unwrap_or(&cluster.primary_region);
-        Some(server_name(region, backup.restore_generation?))
     }
 }
 

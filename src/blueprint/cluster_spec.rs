@@ -1,225 +1,201 @@
-//! The field `postgres.NAME.kubernetes`: the part of a CloudNativePG Cluster that no other field derives.
+//! The field `postgres.NAME.kubernetes`: the parts of a CloudNativePG Cluster, its ObjectStore and its ScheduledBackup
+//! that no other field derives.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Map, Value};
 
-use super::raw::{self, LabelKey, LabelValue, ObjectName, SecretRef, SqlName};
-use super::units::Cpu;
-use super::{Blueprint, Postgres, Region};
+use super::Region;
+use super::observed_instances::ObservedInstances;
+use super::raw::{Fields, ObjectName};
+use super::units::{Cpu, Duration};
+use crate::kubernetes::tree::ObjectTree;
+
+/// The fields of a PVC template that would bind production's volume, or fill a new volume with other data.
+const VOLUME_SOURCES: [&str; 4] = ["volumeName", "selector", "dataSource", "dataSourceRef"];
+
+/// The ways in which a Cluster gets its first data. It has one of them.
+const BOOTSTRAP_METHODS: [&str; 3] = ["initdb", "recovery", "pg_basebackup"];
+
+/// The fields of `spec` that mean nothing if they are empty, for example after an overlay has removed their entries.
+/// Elsewhere an empty map can have a meaning: `labelSelector: {}` selects every pod.
+const OMITTED_IF_EMPTY: &str = "affinity nodeSelector tolerations postgresql pg_hba managed roles inRoles \
+    inheritedMetadata labels annotations resources limits bootstrap initdb postInitSQL postInitTemplateSQL \
+    postInitApplicationSQL";
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct CnpgBlock {
-    /// More fields of the Cluster's `spec`, as CloudNativePG spells them.
-    pub(crate) spec: CnpgFields,
+    /// The groups of defaults that hagen omits, so that an existing Cluster keeps its own. A field that you set still
+    /// applies. `hagen import --managed` writes this list; remove an entry to get hagen's defaults.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(extend("examples" = [["settings"]]))]
+    pub(crate) keep: BTreeSet<KeptGroup>,
+    /// Labels and annotations of the Cluster.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    pub(crate) metadata: Fields,
+    /// More fields of the Cluster's `spec`, as CloudNativePG spells them. Maps merge with hagen's, and lists append.
+    #[serde(skip_serializing_if = "Fields::is_empty", deserialize_with = "read_cluster_spec")]
+    pub(crate) spec: Fields,
+    /// The ObjectStore that `backup` renders.
+    #[serde(skip_serializing_if = "BackupObject::is_empty")]
+    pub(crate) object_store: BackupObject,
+    /// The ScheduledBackup that `backup` renders.
+    #[serde(skip_serializing_if = "BackupObject::is_empty")]
+    pub(crate) scheduled_backup: BackupObject,
     /// The number of nodes that `spec.affinity` allows, by zone. With a `nodeSelector`, `hagen assess` needs it to
     /// evaluate the loss of a node or a zone.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"zone-a": 1, "zone-b": 1, "zone-c": 1}]))]
     pub(crate) eligible_nodes: BTreeMap<String, u32>,
+    /// What `hagen import` found outside the Cluster's `spec`, for `hagen assess`. No object is rendered from it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) observed: Option<ObservedInstances>,
 }
 
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub(crate) struct CnpgFields {
-    /// The nodes that the instances may run on. It also applies to the Pooler, restored copies and the test restore.
-    pub(crate) affinity: CnpgPlacement,
-    /// Settings of the server.
-    pub(crate) postgresql: CnpgServer,
-    /// The database roles that the operator manages.
-    pub(crate) managed: CnpgManaged,
-    /// Whether `postgres` may log in with a password, from the operator's Secret `postgres-NAME-superuser`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    enable_superuser_access: Option<bool>,
-    /// Metadata for everything that the operator creates for the Cluster.
-    pub(crate) inherited_metadata: CnpgMetadata,
-    /// The CPU limit of the instances.
-    pub(crate) resources: CnpgResources,
-    /// The initialization of an empty cluster.
-    bootstrap: CnpgBootstrap,
-}
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub(crate) struct CnpgPlacement {
-    /// The labels that a node must have.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("examples" = [{"pool": "data"}]))]
-    pub(crate) node_selector: BTreeMap<LabelKey, LabelValue>,
-    /// The taints that the pods tolerate.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [[{"key": "data", "operator": "Exists"}]]))]
-    pub(crate) tolerations: Vec<CnpgToleration>,
-}
-
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(crate) struct CnpgToleration {
-    /// The key of the taint. It is required, because the pods would otherwise also tolerate a lost node.
-    pub(crate) key: LabelKey,
-    /// The comparison with the taint's value. Default: `Equal`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) operator: Option<TaintComparison>,
-    /// The value of the taint.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) value: Option<LabelValue>,
-    /// The effect of the taint. Default: any.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    effect: Option<ToleratedEffect>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) enum TaintComparison {
-    /// The taint has `value`.
-    Equal,
-    /// The taint has any value.
-    Exists,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-enum ToleratedEffect {
-    /// The taint keeps new pods away.
-    NoSchedule,
-    /// The scheduler avoids the node.
-    PreferNoSchedule,
-    /// The taint also evicts running pods.
-    NoExecute,
-}
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct CnpgServer {
-    /// Lines of pg_hba.conf. They follow hagen's own, and precede the operator's rule that admits any password.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(inner(regex(pattern = raw::LINE)), extend("examples" = [["hostssl app reports all scram-sha-256"]]))]
-    pub(crate) pg_hba: Vec<String>,
-}
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub(crate) struct CnpgManaged {
-    /// More roles.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [[{"name": "reports", "inRoles": ["pg_read_all_data"]}]]))]
-    pub(crate) roles: Vec<CnpgRole>,
-}
-
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(crate) struct CnpgRole {
-    /// The name of the role.
-    pub(crate) name: SqlName,
-    /// Whether the role exists. Default: `present`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    ensure: Option<RolePresence>,
-    /// Whether it may log in. Default: false.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    login: Option<bool>,
-    /// Whether it may create databases. Default: false.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    createdb: Option<bool>,
-    /// The role's connection limit. Default: no limit.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(range(max = 262_143), extend("examples" = [10]))]
-    connection_limit: Option<u32>,
-    /// The roles of which it is a member.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["pg_read_all_data"]]))]
-    in_roles: Vec<SqlName>,
-    /// The Secret with its `username` and `password`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [{"name": "reports"}]))]
-    pub(crate) password_secret: Option<RoleSecret>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+/// A group of defaults that hagen omits from a Cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-enum RolePresence {
-    /// The operator creates it.
-    Present,
-    /// The operator drops it.
-    Absent,
-}
-
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(crate) struct RoleSecret {
-    /// The name of the Secret.
-    pub(crate) name: ObjectName,
+pub(crate) enum KeptGroup {
+    /// Everything that would restart the pods: the default image and resources, affinity, topology spread constraints,
+    /// priority, `stopDelay` and the settings of the backup sidecar.
+    Pods,
+    /// Synchronous replication, added parameters, switchover settings, `bootstrap`, compression and the default
+    /// retention. Without `credentials.application`, the operator generates the login.
+    Settings,
+    /// hagen renders no NetworkPolicy for the instances. It needs `platform.sharedNamespace`.
+    Network,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub(crate) struct CnpgMetadata {
-    /// More labels.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("examples" = [{"team": "data"}]))]
-    pub(crate) labels: BTreeMap<LabelKey, LabelValue>,
-    /// More annotations.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("examples" = [{"example.com/owner": "data"}]))]
-    pub(crate) annotations: BTreeMap<LabelKey, String>,
-}
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub(crate) struct CnpgResources {
-    /// The resource limits of an instance.
-    pub(crate) limits: CnpgLimits,
-}
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-pub(crate) struct CnpgLimits {
-    /// The CPU limit. Default: none.
+pub(crate) struct BackupObject {
+    /// The name of the object. Default: the Cluster's name.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = ["4"]))]
-    pub(crate) cpu: Option<Cpu>,
+    #[schemars(extend("examples" = ["shop-backups"]))]
+    pub(crate) name: Option<ObjectName>,
+    /// Labels and annotations of the object.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    pub(crate) metadata: Fields,
+    /// More fields of its `spec`. They override the values that hagen derives.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    pub(crate) spec: Fields,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-struct CnpgBootstrap {
-    /// SQL that the superuser runs once. Standbys and restored clusters get its result with the data.
-    initdb: CnpgInitSql,
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct ArchiveExtensions {
+    /// With CloudNativePG, the whole path of the archive in the bucket. Default: the destination's `path`, followed by
+    /// `/SYSTEM/cloudnative-pg/CLUSTER`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(
+        regex(pattern = r"^(/|(/[.]{0,2}[A-Za-z0-9_@=-][A-Za-z0-9_@=.-]*)+/?)$"),
+        length(max = 255)
+    )]
+    #[schemars(extend("examples" = ["/cnpg"]))]
+    pub(crate) path: Option<String>,
+    /// With CloudNativePG, the directory below `path` that each region archives to, by region. Generation N appends
+    /// `-gN`. Default: the region's name, or `ID-REGION` with `instance.id`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"us-east-1": "shop-db"}]))]
+    pub(crate) server_names: BTreeMap<String, ServerName>,
+    // The released struct cannot tell these two from their defaults.
+    pub(crate) retention: Option<Duration>,
+    pub(crate) archive_timeout: Option<Duration>,
 }
 
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-struct CnpgInitSql {
-    /// Statements for the database `postgres`.
-    #[serde(rename = "postInitSQL", skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["CREATE EXTENSION pg_buffercache"]]))]
-    postgres: Vec<String>,
-    /// Statements for `template1`.
-    #[serde(rename = "postInitTemplateSQL", skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["CREATE EXTENSION citext"]]))]
-    template: Vec<String>,
-    /// Statements for the database of the services.
-    #[serde(rename = "postInitApplicationSQL", skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["CREATE EXTENSION vector"]]))]
-    application: Vec<String>,
+/// The name of a directory in a Barman archive.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[schemars(extend("examples" = ["shop-db"]))]
+pub(crate) struct ServerName(#[schemars(regex(pattern = r"^[A-Za-z0-9][-A-Za-z0-9_.]{0,199}$"))] pub(crate) String);
+
+fn read_cluster_spec<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Fields, D::Error> {
+    let mut spec = Fields::deserialize(deserializer)?;
+    remove_empty_fields(&mut spec.0);
+
+    // The limit may be written like any CPU amount of a blueprint, but the API server refuses the number 1.5.
+    if let Some(limit) = spec
+        .0
+        .get_mut("resources")
+        .and_then(|resources| resources.pointer_mut("/limits/cpu"))
+    {
+        let amount = limit.literal().parse::<Cpu>();
+        if let Ok(amount) = amount {
+            *limit = amount.to_string().into();
+        }
+    }
+    Ok(spec)
 }
 
-impl CnpgFields {
-    /// The lists of statements, each with its key in `bootstrap.initdb`.
-    pub(crate) fn init_sql(&self) -> [(&'static str, &[String]); 3] {
-        let CnpgInitSql {
-            postgres,
-            template,
-            application,
-        } = &self.bootstrap.initdb;
-        [
-            ("postInitSQL", postgres),
-            ("postInitTemplateSQL", template),
-            ("postInitApplicationSQL", application),
-        ]
+fn remove_empty_fields(fields: &mut Map<String, Value>) {
+    fields.retain(|key, value| match value {
+        _ if OMITTED_IF_EMPTY.split(' ').all(|omitted| omitted != key.as_str()) => true,
+        Value::Object(inner) => {
+            remove_empty_fields(inner);
+            !inner.is_empty()
+        }
+        Value::Array(items) => {
+            items
+                .iter_mut()
+                .filter_map(Value::as_object_mut)
+                .for_each(remove_empty_fields);
+            !items.is_empty()
+        }
+        _ => true,
+    });
+}
+
+impl Fields {
+    /// The value at a path such as `affinity.nodeSelector`, or null.
+    pub(crate) fn at(&self, path: &str) -> &Value {
+        match path.split_once('.') {
+            Some((first, rest)) => self.field(first).at(rest),
+            None => self.field(path),
+        }
+    }
+}
+
+/// Makes the PVC templates in a Cluster's `spec` request new, empty volumes, which a restore needs.
+pub(crate) fn unbind_volumes(spec: &mut Value) {
+    let tablespaces = spec["tablespaces"].as_array().map_or(0, Vec::len);
+    let mut volumes = vec!["/storage".to_owned(), "/walStorage".to_owned()];
+    volumes.extend((0..tablespaces).map(|index| format!("/tablespaces/{index}/storage")));
+    for volume in volumes {
+        if let Some(Value::Object(template)) = spec.pointer_mut(&format!("{volume}/pvcTemplate")) {
+            template.retain(|key, _| !VOLUME_SOURCES.contains(&key.as_str()));
+        }
+    }
+}
+
+impl BackupObject {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.name.is_none() && self.metadata.is_empty() && self.spec.is_empty()
     }
 }
 
 impl CnpgBlock {
+    pub(crate) fn keeps(&self, group: KeptGroup) -> bool {
+        self.keep.contains(&group)
+    }
+
+    /// The method in `spec.bootstrap` with its fields. Without one, the operator runs `initdb`.
+    pub(crate) fn bootstrap(&self) -> (&'static str, &Value) {
+        let bootstrap = self.spec.field("bootstrap");
+        let written = BOOTSTRAP_METHODS
+            .into_iter()
+            .find(|method| bootstrap[method].is_object());
+        let method = written.unwrap_or("initdb");
+        (method, &bootstrap[method])
+    }
+
+    /// The labels of `spec.affinity.nodeSelector`.
+    pub(crate) fn node_selector(&self) -> impl Iterator<Item = (&str, &str)> {
+        let labels = self.spec.at("affinity.nodeSelector").as_object().into_iter().flatten();
+        labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)))
+    }
+
     /// The allowed nodes in each zone of a region, if the blueprint counts any there.
     pub(crate) fn counted_nodes<'r>(&self, region: &'r Region) -> Option<BTreeMap<&'r str, usize>> {
         let zones = region.spec.zones.iter();
@@ -227,32 +203,5 @@ impl CnpgBlock {
             .filter_map(|zone| Some((zone.as_str(), *self.eligible_nodes.get(zone)? as usize)))
             .collect();
         (!counted.is_empty()).then_some(counted)
-    }
-}
-
-impl Blueprint {
-    /// The password of every role that the operator keeps, with the role's name.
-    pub(crate) fn cnpg_logins<'a>(&'a self, cluster: &'a Postgres) -> Vec<(SecretRef, &'a str)> {
-        let mut logins: Vec<_> = cluster
-            .login_secrets()
-            .map(|(login, role)| (login.clone(), role))
-            .collect();
-        for role in self
-            .extensions
-            .cnpg_block(&cluster.name)
-            .into_iter()
-            .flat_map(|block| &block.spec.managed.roles)
-        {
-            if let Some(RoleSecret { name }) = &role.password_secret {
-                logins.push((
-                    SecretRef {
-                        secret: name.clone(),
-                        key: "password".to_owned(),
-                    },
-                    role.name.as_str(),
-                ));
-            }
-        }
-        logins
     }
 }

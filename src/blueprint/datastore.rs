@@ -420,7 +420,22 @@ impl Postgres {
 
     /// The name of its main objects.
     pub fn object(&self) -> String {
+        self.spec.object_name(&self.name)
+    }
+
+    /// The start of the names of its files and runbooks. Unlike a Cluster's name, no service can have it.
+    pub(crate) fn file_stem(&self) -> String {
         names::postgres(&self.name)
+    }
+
+    /// The name of its pool's objects on Kubernetes.
+    pub(crate) fn pool_object(&self) -> String {
+        format!("{}-pool", self.object())
+    }
+
+    /// The Service that leads other regions to its primary.
+    pub(crate) fn endpoint_object(&self) -> String {
+        format!("{}-endpoint", self.object())
     }
 }
 

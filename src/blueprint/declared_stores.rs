@@ -8,10 +8,11 @@ use serde::{Deserialize, Serialize};
 use super::pod_place::PodPlace;
 use super::raw::{ENDPOINT, LINE, Name, Tier, Url, prose};
 use super::units::Duration;
+use crate::kubernetes::scheduling::MemberSpread;
 
 const REGION_NAME: &str = r"^[a-z0-9-]+$";
 
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
@@ -356,5 +357,14 @@ impl DeclaredBackup {
             (None, Some(region)) => format!("in {region}"),
             (None, None) => "in an unknown location".to_owned(),
         }
+    }
+}
+
+pub(crate) const fn spread_rule(spread: MemberSpread) -> SpreadRule {
+    match spread {
+        MemberSpread::Together => SpreadRule::Together,
+        MemberSpread::Unconstrained => SpreadRule::Unconstrained,
+        MemberSpread::Preferred => SpreadRule::Preferred,
+        MemberSpread::Required => SpreadRule::Required,
     }
 }

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::account::{AccountTargets, DestinationExtensions};
+use super::cluster_spec::KeptGroup;
 use super::probes::IndependentLiveness;
 use super::{raw, schema_form};
 use crate::document::de::TypeError;
@@ -43,6 +44,8 @@ const ADDED_FIELDS: &[&[&str]] = &[
     &["services", "*", "sameZoneRouting"],
     &["postgres", "*", "fence"],
     &["postgres", "*", "kubernetes"],
+    &["postgres", "*", "backup", "path"],
+    &["postgres", "*", "backup", "serverNames"],
     &["stores"],
 ];
 
@@ -71,7 +74,7 @@ pub(crate) struct Extensions {
     pub(crate) platform: PlatformExtensions,
     pub(crate) policy: super::accepted_risks::PolicyExtensions,
     pub(crate) services: std::collections::BTreeMap<raw::Name, ServiceExtensions>,
-    postgres: std::collections::BTreeMap<raw::Name, super::fence::PostgresExtensions>,
+    pub(crate) postgres: std::collections::BTreeMap<raw::Name, super::fence::PostgresExtensions>,
     /// The datastores that hagen assesses but does not render, by name. A service lists them in `needs` as
     /// `stores.NAME`.
     #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
@@ -159,8 +162,34 @@ impl Extensions {
                 security.retain(|key, _| key != "runAsUser" || own.security.run_as_user.is_some());
             }
         }
+        self.remove_omitted_defaults(blueprint);
         self.account_targets.merge_into(blueprint);
         self.independent_liveness.merge_into(blueprint);
+    }
+
+    /// Under `keep: [settings]` these fields have no default. If they were printed, they would load as written.
+    fn remove_omitted_defaults(&self, blueprint: &mut Value) {
+        for (name, own) in &self.postgres {
+            if !own
+                .kubernetes
+                .as_ref()
+                .is_some_and(|block| block.keeps(KeptGroup::Settings))
+            {
+                continue;
+            }
+            let fields = [
+                ("", "replication", own.replication.is_some()),
+                ("/backup", "retention", own.backup.retention.is_some()),
+                ("/backup", "archiveTimeout", own.backup.archive_timeout.is_some()),
+            ];
+            for (parent, key, is_written) in fields {
+                if !is_written
+                    && let Some(Value::Object(parent)) = blueprint.pointer_mut(&format!("/postgres/{name}{parent}"))
+                {
+                    parent.shift_remove(key);
+                }
+            }
+        }
     }
 }
 

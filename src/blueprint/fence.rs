@@ -22,10 +22,14 @@ pub(crate) struct PostgresExtensions {
     /// without hagen running. It needs Kubernetes and a pool, and has no effect without `crossRegion`. Default: false.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fence: Option<bool>,
-    /// More settings of a cluster under CloudNativePG: its nodes, roles and extensions.
+    /// Native fields of a cluster under CloudNativePG, which are merged into the objects that hagen renders.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"spec": {"affinity": {"nodeSelector": {"pool": "data"}}}}]))]
     pub(crate) kubernetes: Option<super::cluster_spec::CnpgBlock>,
+    pub(crate) backup: super::cluster_spec::ArchiveExtensions,
+    // The released struct cannot tell these two from their defaults.
+    pub(crate) version: Option<u32>,
+    pub(crate) replication: Option<raw::Replication>,
 }
 
 impl Postgres {

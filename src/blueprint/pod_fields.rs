@@ -241,7 +241,9 @@ impl Service {
     /// Whether hagen sets the variables of a dependency. An imported workload has its own, and gets more only if it
     /// asks.
     pub(crate) fn gets_variables(&self, need: &Need) -> bool {
-        let is_imported = need.target == NeedTarget::Service || need.is_declared_store();
+        let is_imported = need.target == NeedTarget::Service
+            || need.is_declared_store()
+            || self.existing_clusters.contains(&need.reference);
         let has_own = self.spec.adopted.is_some() || (is_imported && self.keeps(KeptPart::Variables));
         let mut composed = self.spec.composed_variables();
         !has_own || need.spec.env.is_some() || composed.any(|(_, text)| text.from.as_str() == need.reference)

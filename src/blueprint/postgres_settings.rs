@@ -2,6 +2,7 @@
 //! own rules.
 
 use crate::blueprint::Postgres;
+use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::raw::PostgresBackup;
 use crate::blueprint::units::Duration;
 use crate::document::Path;
@@ -19,6 +20,21 @@ pub(crate) fn parameter_value<'a>(cluster: &'a Postgres, name: &str) -> Option<&
 
 pub(crate) fn parameter_path(cluster: &Postgres, name: &str) -> Path {
     path!["postgres", cluster.name, "parameters", name]
+}
+
+/// The field that decides whether a commit waits for a standby.
+pub(crate) fn replication_path(merged: MergedCluster<'_>) -> Path {
+    let at = path!["postgres", merged.cluster.name];
+    if !merged.keeps_replication() || !merged.cluster.spec.replication.is_synchronous() {
+        return at.key("replication");
+    }
+
+    let spec = at.key("kubernetes").key("spec");
+    if merged.block.spec.at("postgresql.synchronous").is_object() {
+        spec.key("postgresql").key("synchronous")
+    } else {
+        spec.key("maxSyncReplicas")
+    }
 }
 
 /// The `archive_timeout` that PostgreSQL gets, and its field. The parameter takes precedence.

@@ -66,6 +66,8 @@ pub struct Service {
     pub(crate) is_scraped: bool,
     /// The secondary regions in which its strategy keeps it at zero.
     pub(crate) cold_regions: Vec<String>,
+    /// The references of the CloudNativePG Clusters with an `instance.id`. An imported workload knows their addresses.
+    pub(crate) existing_clusters: Vec<String>,
     /// The `kubernetes` block, if the service has one, inherits one, or has a `security.profile` that needs one.
     pub(crate) block: Option<Arc<ResolvedBlock>>,
 }

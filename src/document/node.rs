@@ -172,6 +172,24 @@ impl Node {
         }
     }
 
+    /// The path of the innermost value at a span. `at` is the path of this node.
+    pub(crate) fn path_of_span(&self, span: Span, at: Path) -> Path {
+        let inner = match &self.kind {
+            NodeKind::Scalar(_) => None,
+            NodeKind::List(items) => {
+                let index = items
+                    .partition_point(|item| item.span.start <= span.start)
+                    .checked_sub(1);
+                index.map(|index| (&items[index], at.index(index)))
+            }
+            NodeKind::Map(entries) => {
+                let before = &entries[..entries.partition_point(|entry| entry.key_span.start <= span.start)];
+                before.last().map(|entry| (&entry.value, at.key(&entry.key)))
+            }
+        };
+        inner.map_or(at, |(node, at)| node.path_of_span(span, at))
+    }
+
     /// Finds the node at a path, or else its nearest ancestor.
     pub fn locate(&self, path: &Path) -> Located<'_> {
         let mut located = Located {

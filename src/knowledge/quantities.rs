@@ -162,6 +162,12 @@ pub(crate) fn prometheus_duration(text: &str) -> Option<std::time::Duration> {
     }
 }
 
+/// Parses a `retentionPolicy` of Barman into days: `30d`, `4w` or `3m`.
+pub(crate) fn barman_retention_days(policy: &str) -> Option<u32> {
+    let in_days = |(unit, days)| policy.strip_suffix(unit)?.parse::<u32>().ok()?.checked_mul(days);
+    [('d', 1), ('w', 7), ('m', 31)].into_iter().find_map(in_days)
+}
+
 /// Parses a Kubernetes quantity into billionths: `0.1` is `100m`, `1Gi` is `1024Mi`.
 pub(crate) fn kubernetes_quantity(text: &str) -> Option<i128> {
     const NANO: i128 = 1_000_000_000;

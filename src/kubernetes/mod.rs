@@ -1,11 +1,15 @@
 //! The meaning that Kubernetes gives to the fields of its objects.
 
+pub(crate) mod cloudnative_defaults;
+pub(crate) mod cloudnative_instances;
 pub(crate) mod external_dns;
 pub(crate) mod fields;
 pub(crate) mod kinds;
 pub(crate) mod lists;
 pub(crate) mod node_selection;
 pub(crate) mod requests;
+pub(crate) mod scheduling;
 pub(crate) mod selector;
+pub(crate) mod service_hosts;
 pub(crate) mod tree;
 pub(crate) mod versions;

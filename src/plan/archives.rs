@@ -1,5 +1,6 @@
 //! The settings and prerequisites that PostgreSQL's backup tools need for a particular S3 store.
 
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{Destination, DestinationKind, endpoint_host};
 use crate::blueprint::{Blueprint, Postgres, PostgresRuntime, Region};
 use crate::document::Path;
@@ -82,7 +83,17 @@ fn checksum_prerequisite(blueprint: &Blueprint, cluster: &Postgres) -> Option<St
     let store = blueprint
         .archive_destination(cluster)
         .filter(|store| is_third_party(store))?;
-    let wanted = if omits_checksums(store) {
+    let merged = blueprint.merged_cluster(cluster);
+    let keeps_sidecar = merged.keeps(KeptGroup::Pods);
+    // An existing archive already works with the sidecar's settings.
+    if keeps_sidecar && merged.archive.path.is_some() {
+        return None;
+    }
+    let wanted = if omits_checksums(store) && keeps_sidecar {
+        "an object store that accepts CRC32 checksums in trailers. If it refuses them, set \
+         AWS_REQUEST_CHECKSUM_CALCULATION and AWS_RESPONSE_CHECKSUM_VALIDATION to when_required in \
+         kubernetes.objectStore.spec.instanceSidecarConfiguration.env"
+    } else if omits_checksums(store) {
         "a bucket without Object Lock. Barman sends it no checksums, because several S3-compatible stores refuse them. \
          If the bucket is locked, set immutable in its destination"
     } else {

@@ -31,8 +31,8 @@ pub(crate) struct S3Store<'a> {
     pub lock_days: Option<u64>,
     /// Whether each bucket has a key of its own in KMS.
     pub has_key: bool,
-    /// The key prefix of the system's objects.
-    pub prefix: &'a str,
+    /// The key prefixes of the system's objects. An empty prefix is the whole bucket.
+    pub prefixes: BTreeSet<&'a str>,
 }
 
 impl<'a> S3Store<'a> {
@@ -120,7 +120,7 @@ pub(crate) fn s3_stores(blueprint: &Blueprint) -> BTreeMap<String, S3Store<'_>> 
                 version_days: config.versions.map(whole_days),
                 lock_days: None,
                 has_key: false,
-                prefix: "",
+                prefixes: BTreeSet::from([""]),
             })
         });
     let backups = spec
@@ -137,12 +137,24 @@ pub(crate) fn s3_stores(blueprint: &Blueprint) -> BTreeMap<String, S3Store<'_>> 
             version_days: config.retention.or(config.immutable).map(whole_days),
             lock_days: config.immutable.map(whole_days),
             has_key: config.encryption == raw::Encryption::Kms,
-            prefix: config.path.as_ref().map_or("", |path| path.as_str().trim_matches('/')),
+            prefixes: backup_prefixes(blueprint, name.as_str(), config),
         })
     });
     data.chain(backups)
         .map(|store| (store.origin.to_string(), store))
         .collect()
+}
+
+/// The destination's own path, and each `backup.path` that replaces it.
+fn backup_prefixes<'a>(blueprint: &'a Blueprint, name: &str, destination: &'a raw::Destination) -> BTreeSet<&'a str> {
+    let mut paths = vec![destination.path.as_ref().map_or("", |path| path.as_str())];
+    for cluster in blueprint.cnpg_clusters() {
+        let mut references = cluster.spec.backup.iter().flat_map(|backup| &backup.to);
+        if references.any(|to| to.parts().1 == name) {
+            paths.extend(blueprint.merged_cluster(cluster).archive.path.as_deref());
+        }
+    }
+    paths.into_iter().map(|path| path.trim_matches('/')).collect()
 }
 
 /// The directory of the root module that holds what lies in a region of AWS; `None` if that region is given up.
@@ -181,8 +193,8 @@ fn backup_accounts(blueprint: &Blueprint) -> Vec<(Vec<String>, &[raw::Reference]
             PostgresRuntime::Cnpg => {
                 // The operator names an account after each cluster, and uses only the first destination.
                 let accounts = vec![
-                    cluster.object(),
-                    crate::blueprint::cloudnative::restored_name(&cluster.name),
+                    blueprint.merged_cluster(cluster).service_account(),
+                    cluster.restored_object(),
                 ];
                 all.push((accounts, backup.to.get(..1).unwrap_or_default()));
             }

@@ -86,16 +86,23 @@ pub(super) fn check_directories(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 .or_insert_with(|| at.clone());
             if *first != at {
                 let title = format!("two backups would be stored in the same location: {}", directory.path);
-                let problem = Diagnostic::warning("BP289", Place::Value(at.clone()), title)
+                let place = Place::Value(at.clone());
+                // Derived paths contain the Cluster's name, so only `backup.path` can lead two Clusters here.
+                let problem = if set.method == Method::Barman {
+                    Diagnostic::error("BP671", place, title)
+                        .fix("set another `backup.path` or other `backup.serverNames` in one of the clusters")
+                } else {
+                    Diagnostic::warning("BP289", place, title).fix(format!(
+                        "give `backup.{}` another bucket or `path`",
+                        directory.destination
+                    ))
+                };
+                let problem = problem
                     .also(
                         Place::Value(first.clone()),
                         "this backup is stored or replicated there too",
                     )
-                    .because("each overwrites or expires the other's files, and one failure destroys both")
-                    .fix(format!(
-                        "give `backup.{}` another bucket or `path`",
-                        directory.destination
-                    ));
+                    .because("each overwrites or expires the other's files, and one failure destroys both");
                 problems.entry(at).or_insert(problem);
             }
         }

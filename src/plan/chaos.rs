@@ -214,7 +214,7 @@ impl<'a> ChaosRegion<'a> {
         let url = self.observer_url(&self.running_callers("postgres", &cluster.name));
         let new = |drill, scenario, fault| Experiment {
             drill,
-            name: format!("{drill}-{}", cluster.object()),
+            name: format!("{drill}-{}", cluster.file_stem()),
             fault,
             limit: self
                 .blueprint

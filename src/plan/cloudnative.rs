@@ -3,11 +3,12 @@
 
 use super::builder::PlanBuilder;
 use super::component::{Component, Kind, Peer, Traffic};
-use super::egress::{to_api_server, to_pushgateway, to_stores};
-use super::pods;
+use super::egress::{to_api_server, to_pushgateway, to_stores, to_url};
 use super::traffic::{PostgresTraffic, build_traffic, flow};
 use super::versions::OutsideProgram;
-use crate::blueprint::cloudnative::{self, METRICS_PORT, PORT, STATUS_PORT};
+use super::{platform, pods};
+use crate::blueprint::cloudnative::{METRICS_PORT, PORT, STATUS_PORT};
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::{Blueprint, Postgres, names};
 use crate::document::Path;
 use crate::path;
@@ -49,7 +50,7 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
     plan.register_entry(&at, Kind::Member, &members);
     let mut ways = Vec::new();
     if let Some(address) = cluster.endpoint(&region.name) {
-        let name = names::postgres_endpoint(&cluster.name);
+        let name = cluster.endpoint_object();
         ways.extend(pods::add_balancer(
             plan,
             cluster,
@@ -61,7 +62,7 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
     if cluster.has_pool() {
         let pods = plan.pod_component(
             Kind::Pool,
-            &names::postgres_pool(&cluster.name),
+            &cluster.pool_object(),
             &at.key("pool"),
             spec.pool.replicas as usize,
         );
@@ -77,7 +78,7 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
         let pool = [plan.add_after(pods, &[&members])];
         plan.register_entry(&at, Kind::Pool, &pool);
         if let Some(address) = cluster.pool_endpoint(&region.name) {
-            let name = cloudnative::pool_endpoint(&cluster.name);
+            let name = cluster.pool_endpoint_object();
             ways.extend(pods::add_balancer(
                 plan,
                 cluster,
@@ -149,6 +150,12 @@ pub(crate) fn base_traffic(blueprint: &Blueprint, cluster: &Postgres) -> Traffic
             .iter()
             .flat_map(|backup| to_stores(blueprint, &backup.to)),
     );
+    let object_store = &blueprint.merged_cluster(cluster).block.object_store;
+    let endpoint = object_store.spec.at("configuration.endpointURL").as_str();
+    let written = endpoint
+        .map(|url| to_url(blueprint, url))
+        .filter(|flow| !outbound.contains(flow));
+    outbound.extend(written);
     build_traffic(vec![operator], outbound)
 }
 
@@ -166,8 +173,7 @@ fn pool_traffic(flows: &PostgresTraffic<'_>) -> Traffic {
 
 /// The job of a test restore commits once on the primary, creates the copy through the API, reads it and reports.
 pub(crate) fn test_restore_job(blueprint: &Blueprint, cluster: &Postgres) -> Traffic {
-    let servers =
-        [cluster.object(), cloudnative::verified_name(&cluster.name)].map(|object| Peer::Store(Kind::Member, object));
+    let servers = [cluster.object(), cluster.verified_object()].map(|object| Peer::Store(Kind::Member, object));
     let mut outbound = vec![flow(servers, &[PORT]), to_api_server()];
     outbound.extend(to_pushgateway(blueprint));
     build_traffic(Vec::new(), outbound)
@@ -192,7 +198,13 @@ fn cnpg_regions(blueprint: &Blueprint, picks: impl Fn(&Postgres) -> bool) -> Vec
 
 /// The operator and its plugin, each with the field that asks for it and the regions that need it.
 pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<String>, String)> {
-    let namespace = blueprint.operator_namespace();
+    let mut namespace = blueprint.operator_namespace().to_owned();
+    if blueprint
+        .cnpg_clusters()
+        .any(|cluster| blueprint.lacks_operator_namespace(cluster))
+    {
+        namespace.push_str(" (set platform.cloudnativePg.namespace if it runs elsewhere)");
+    }
     let operator = blueprint.cnpg_clusters().next().map(|cluster| {
         let versions = OutsideProgram::CloudnativePg.versions().requirement();
         // See F-CN-125.
@@ -228,12 +240,80 @@ pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<St
     operator.into_iter().chain(plugin).collect()
 }
 
+/// What the user must provide because the `kubernetes` block replaces a part that hagen would render.
+pub(super) fn block_prerequisites(blueprint: &Blueprint, cluster: &Postgres) -> Vec<String> {
+    let merged = blueprint.merged_cluster(cluster);
+    let object = cluster.object();
+    let is_monitored = blueprint.spec.prometheus().is_some();
+    let mut all = Vec::new();
+    if platform::has_operator(blueprint) && merged.has_operator_monitor() {
+        all.push(format!(
+            "A Prometheus that selects the PodMonitor {object}. CloudNativePG creates it without the labels and the \
+             interval of the blueprint. Remove enablePodMonitor to get hagen's PodMonitor instead."
+        ));
+    } else if platform::has_operator(blueprint) && merged.is_existing() {
+        all.push(format!(
+            "If a PodMonitor of yours scrapes the Cluster {object}, delete it after the first apply. hagen's alerts \
+             count each instance once, but your own queries would see every series twice."
+        ));
+    }
+    if is_monitored && merged.block.spec.at("monitoring.disableDefaultQueries") == true {
+        all.push(format!(
+            "Remove disableDefaultQueries from the Cluster {object}, or provide the operator's queries backends, \
+             pg_replication, pg_replication_slots, pg_settings, pg_stat_archiver and pg_stat_replication yourself. \
+             Otherwise PostgresLeaderMissing always fires, and no alert reports a failing archive."
+        ));
+    }
+
+    let clients = [
+        is_monitored.then_some("Prometheus on port 9187"),
+        cluster.has_pool().then_some("hagen's pool on port 5432"),
+        cluster
+            .verify_schedule()
+            .map(|_| "the job of the test restore on port 5432"),
+        cluster
+            .spec
+            .cross_region
+            .as_ref()
+            .map(|_| "traffic from and to the other regions on port 5432"),
+    ];
+    let clients: Vec<_> = clients.into_iter().flatten().collect();
+    if merged.keeps(KeptGroup::Network) && !clients.is_empty() {
+        all.push(format!(
+            "If your own NetworkPolicies select the Cluster {object}, they must allow {}.",
+            clients.join(", and ")
+        ));
+    }
+
+    if merged.is_existing() && cluster.spec.cross_region.is_some() {
+        all.push(format!(
+            "In every region of the Cluster {object}, the objects that its kubernetes block names, such as an image \
+             catalog, Secrets and ObjectStores, and the Poolers of yours that its clients use. Every region must \
+             reach the same object store."
+        ));
+    }
+
+    let has_identity = merged
+        .block
+        .spec
+        .at("serviceAccountTemplate.metadata.annotations")
+        .is_object();
+    if has_identity && cluster.spec.backup.is_some() {
+        all.push(format!(
+            "If the ServiceAccount {object} reaches the backups through a cloud identity, that identity must also \
+             trust the ServiceAccount {} of a restored copy.",
+            cluster.restored_object()
+        ));
+    }
+    all
+}
+
 /// The server certificates that people provide.
 pub(super) fn certificate_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<String>, String)> {
     let prerequisite = |cluster: &Postgres| {
         let secret = cluster.spec.tls.as_ref()?.secret.as_ref()?;
         let mut hosts = vec![cluster.writer_service()];
-        hosts.extend(cluster.has_pool().then(|| names::postgres_pool(&cluster.name)));
+        hosts.extend(cluster.has_pool().then(|| cluster.pool_object()));
         for region in &blueprint.regions {
             hosts.extend(
                 cluster

@@ -379,7 +379,7 @@ fn connect_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&N
     if cluster.on_kubernetes() {
         let object = cluster.object();
         if pooled {
-            to.set_address(names::postgres_pool(&cluster.name), spec.pool.port);
+            to.set_address(cluster.pool_object(), spec.pool.port);
             to.ports = vec![spec.pool.port];
         } else {
             to.set_address(&object, spec.ports.postgres);
@@ -415,7 +415,7 @@ fn connect_cnpg(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need,
         to.set(
             "HOST",
             if pooled {
-                names::postgres_pool(&cluster.name)
+                cluster.pool_object()
             } else {
                 cluster.writer_service()
             },

@@ -111,6 +111,12 @@ pub(super) fn to_stores(blueprint: &Blueprint, to: &[raw::Reference]) -> Vec<Flo
     flows
 }
 
+/// The connection to a URL, whose scheme gives the default port.
+pub(super) fn to_url(blueprint: &Blueprint, url: &str) -> Flow {
+    let (host, port) = split_endpoint(url);
+    to_host(blueprint, host, port)
+}
+
 /// The connection to the Pushgateway, if there is one.
 pub(super) fn to_pushgateway(blueprint: &Blueprint) -> Option<Flow> {
     let (host, port) = split_endpoint(blueprint.spec.prometheus()?.exporters.pushgateway.as_deref()?);

@@ -2,8 +2,9 @@
 
 use super::alerts::global::WATCHDOG;
 use super::alerts::time::group_wait;
-use super::{calls, edge};
+use super::{calls, cloudnative, edge};
 use crate::blueprint::Blueprint;
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{Severity, TlsVersion};
 use crate::document::Path;
 use crate::path;
@@ -22,19 +23,24 @@ pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String
         }
     }
     for cluster in blueprint.cnpg_clusters() {
+        for text in cloudnative::block_prerequisites(blueprint, cluster) {
+            all.push((path!["postgres", &cluster.name], text));
+        }
         let Some(block) = blueprint.extensions().cnpg_block(&cluster.name) else {
             continue;
         };
         let labels: Vec<_> = block
-            .spec
-            .affinity
-            .node_selector
-            .iter()
+            .node_selector()
             .map(|(key, value)| format!("{key}={value}"))
             .collect();
         if !labels.is_empty() {
+            let zones = if block.keeps(KeptGroup::Pods) {
+                ""
+            } else {
+                " in every zone"
+            };
             let text = format!(
-                "Nodes with {} in every zone, wherever PostgreSQL {} runs or is restored: one for each instance, with \
+                "Nodes with {}{zones}, wherever PostgreSQL {} runs or is restored: one for each instance, with \
                  room for the pool and for a restored copy.",
                 labels.join(", "),
                 cluster.name

@@ -39,7 +39,6 @@ pub(crate) mod zone_routing;
 mod block_needs;
 mod buckets;
 mod builder;
-mod cluster_spec;
 mod component;
 mod existing;
 mod hosts;

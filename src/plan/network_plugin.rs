@@ -45,6 +45,21 @@ pub(super) fn plugin_prerequisites(blueprint: &Blueprint, regions: &[RegionPlan<
         .collect()
 }
 
+/// Whether the pods belong to a Cluster whose `kubernetes` block says how they log in to the object store.
+fn has_own_archive_login(blueprint: &Blueprint, pods: &Component) -> bool {
+    let is_postgres = pods.id.kind == Kind::Member || pods.origin == path!["postgres", pods.item(), "backup", "verify"];
+    let Some(block) = blueprint.extensions().cnpg_block(pods.item()).filter(|_| is_postgres) else {
+        return false;
+    };
+    block
+        .object_store
+        .spec
+        .at("configuration.s3Credentials.accessKeyId")
+        .is_object()
+        || block.spec.field("serviceAccountTemplate").is_object()
+        || block.spec.field("serviceAccountName").is_string()
+}
+
 /// One entry for each S3 destination that pods use with neither keys nor a role.
 fn missing_roles(blueprint: &Blueprint, regions: &[RegionPlan<'_>]) -> Vec<Prerequisite> {
     let lacks_role = |name: &str| {
@@ -56,7 +71,7 @@ fn missing_roles(blueprint: &Blueprint, regions: &[RegionPlan<'_>]) -> Vec<Prere
         let pods = plan
             .components
             .iter()
-            .filter(|component| !component.traffic.outbound.is_empty());
+            .filter(|component| !component.traffic.outbound.is_empty() && !has_own_archive_login(blueprint, component));
         let used = pods.flat_map(|component| component.after.iter().chain(&component.needs));
         for store in used.filter(|id| id.kind == Kind::BackupStore && lacks_role(&id.name)) {
             users.entry(&store.name).or_default().push(plan.region.name.clone());

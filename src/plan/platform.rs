@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::address::shell_word;
-use crate::blueprint::{Blueprint, Region, raw};
+use crate::blueprint::{Blueprint, Postgres, Region, raw};
 
 /// Whether ServiceMonitor and PodMonitor objects are wanted.
 pub(crate) fn has_operator(blueprint: &Blueprint) -> bool {
@@ -45,6 +45,7 @@ pub(crate) fn has_objects(blueprint: &Blueprint, region: &Region) -> bool {
 pub(crate) fn storage_classes(blueprint: &Blueprint) -> BTreeSet<Option<&str>> {
     let postgres = blueprint
         .postgres_on_kubernetes()
+        .filter(|cluster| !cluster.uses_cnpg())
         .flat_map(|cluster| [&cluster.spec.storage, &cluster.spec.consensus.storage]);
     let redis = blueprint
         .redis
@@ -55,5 +56,30 @@ pub(crate) fn storage_classes(blueprint: &Blueprint) -> BTreeSet<Option<&str>> {
         .chain(redis)
         .flatten()
         .map(|storage| storage.class.as_ref().map(|class| class.as_str()))
+        .chain(
+            blueprint
+                .cnpg_clusters()
+                .flat_map(|cluster| cnpg_storage_classes(blueprint, cluster)),
+        )
         .collect()
+}
+
+fn cnpg_storage_classes<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> Vec<Option<&'a str>> {
+    let merged = blueprint.merged_cluster(cluster);
+    let field = cluster.spec.storage.as_ref().and_then(|storage| storage.class.as_ref());
+    let data = field
+        .map(|class| class.as_str())
+        .or_else(|| written_class(merged.block.spec.field("storage")));
+    let extra = merged
+        .extra_volumes()
+        .into_iter()
+        .map(|(_, storage)| written_class(storage));
+    // An empty name asks for a volume without a class.
+    extra.chain([data]).filter(|class| *class != Some("")).collect()
+}
+
+fn written_class(storage: &serde_json::Value) -> Option<&str> {
+    storage["storageClass"]
+        .as_str()
+        .or_else(|| storage["pvcTemplate"]["storageClassName"].as_str())
 }

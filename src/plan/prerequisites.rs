@@ -493,7 +493,7 @@ fn postgres_certificates(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             names.push(format!("*.{}.{domain}", names::postgres_etcd(&cluster.name)));
         }
         if cluster.has_pool() {
-            let pool = names::postgres_pool(&cluster.name);
+            let pool = cluster.pool_object();
             names.push(pool.clone());
             names.push(format!("{pool}.{domain}"));
         }
@@ -688,6 +688,9 @@ fn storage_class_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
         .into_iter()
         .map(|class| class.unwrap_or("the default one"));
     let classes: Vec<&str> = classes.collect();
+    if classes.is_empty() {
+        return Vec::new();
+    }
     let text = format!(
         "StorageClass: {}, with volumeBindingMode WaitForFirstConsumer, so that each volume is created in its pod's \
          zone. Every zone needs nodes.",

@@ -16,7 +16,6 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
         check_monitoring(blueprint),
         super::connections::composed::check_placeholders(blueprint),
         super::secret_entries::check_entries(blueprint),
-        super::cluster_spec::check_clusters(blueprint),
         super::hosted::check_shared_variables(blueprint),
         super::exports::check_exports(blueprint),
         super::backups::check_directories(blueprint),

@@ -61,7 +61,7 @@ fn check_form(blueprint: &Blueprint, name: &str, entry: &SecretEntry) -> Option<
     let template = fields.template.as_ref()?;
     let mut logins = blueprint
         .cnpg_clusters()
-        .flat_map(|cluster| blueprint.cnpg_logins(cluster));
+        .flat_map(|cluster| blueprint.merged_cluster(cluster).provided_logins());
     if logins.any(|(login, _)| login.secret.as_str() == name) {
         let problem =
             entry_error(name, "cannot have a template").because("hagen generates the template for CloudNativePG");

@@ -166,6 +166,9 @@ struct SecretKeyCollector<'a> {
 
 impl SecretKeyCollector<'_> {
     fn add(&mut self, kind: Kind, (secret, key): (&str, &str), description: String, maker: Maker) {
+        if self.blueprint.is_generated_secret(secret) {
+            return;
+        }
         let is_fetched = maker == Maker::People && self.blueprint.secret_entries().contains_key(secret);
         self.all.push(SecretKeyUse {
             kind,
@@ -276,7 +279,7 @@ impl SecretKeyCollector<'_> {
     fn add_cnpg(&mut self, cluster: &Postgres) {
         self.user = path!["postgres", &cluster.name];
         let owner = format!("PostgreSQL {}", cluster.name);
-        for (login, role) in &self.blueprint.cnpg_logins(cluster) {
+        for (login, role) in &self.blueprint.merged_cluster(cluster).provided_logins() {
             self.add_credential(login, format!("{owner}: the password of the role {role}"));
             // An ExternalSecret writes the name and the label itself.
             if self.blueprint.spec.platform.secrets.backend == raw::SecretsBackend::Reference {

@@ -9,6 +9,9 @@ use super::component::{Component, Kind, Runs};
 use super::pod_profile::{PodDomain, PodProfile};
 use super::region::RegionPlan;
 use crate::blueprint::block::layers::merge_value;
+use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::declared_stores::SpreadRule;
+use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::pod_fields::FieldMap;
 use crate::blueprint::raw::{self, SpreadMode, WorkloadKind};
 use crate::blueprint::units::{Bytes, Cpu, Duration};
@@ -206,6 +209,54 @@ fn service_workload<'a>(
     }
 }
 
+/// The requests of a CloudNativePG instance with its backup sidecar. It exports its own metrics.
+pub(crate) fn instance_request(merged: MergedCluster<'_>) -> ResourceRequest {
+    let spec = &merged.cluster.spec;
+    let has_defaults = !merged.keeps(KeptGroup::Pods);
+    let mut request = match spec.resources.as_ref().or(has_defaults.then_some(&MEMBER)) {
+        Some(resources) => ResourceRequest::new(resources.cpu, resources.memory),
+        None => ResourceRequest::default().overridden_by(merged.block.spec.field("resources")),
+    };
+    if spec.backup.is_some() {
+        let written = merged
+            .block
+            .object_store
+            .spec
+            .at("instanceSidecarConfiguration.resources");
+        let sidecar = ResourceRequest::default().with_container(has_defaults, 100, 128);
+        request.add(1, sidecar.overridden_by(written));
+    }
+    request
+}
+
+/// The instances of a CloudNativePG Cluster, as its `kubernetes` block schedules them.
+fn merged_workload<'a>(
+    merged: MergedCluster<'_>,
+    region: &Region,
+    mut workload: ScheduledWorkload<'a>,
+) -> ScheduledWorkload<'a> {
+    workload.request = instance_request(merged);
+    if !merged.keeps(KeptGroup::Pods) {
+        return workload;
+    }
+
+    let instances = merged.declared_instances(region);
+    let known = Vec::from_iter(instances.places.iter().filter_map(|place| place.zone.clone()));
+    let is_placed = known.len() as u64 == workload.pods && known.iter().all(|zone| region.spec.zones.contains(zone));
+    if is_placed {
+        workload.zones = Zones::Pinned(known);
+    } else if instances.spread.zones != Some(SpreadRule::Required) {
+        workload.zones = Zones::Any;
+    }
+    ScheduledWorkload {
+        // The value of the user's own PriorityClass is unknown, so any tier may evict the instances.
+        priority: 0,
+        apart: instances.spread.nodes == Some(SpreadRule::Required),
+        is_held: true,
+        ..workload
+    }
+}
+
 fn build_workload<'a>(
     blueprint: &Blueprint,
     plan: &RegionPlan<'_>,
@@ -265,8 +316,6 @@ fn build_workload<'a>(
         Kind::Member => {
             let spec = postgres()?;
             let resources = spec.resources.as_ref().unwrap_or(&MEMBER);
-            // The operator's members export their own metrics.
-            let exporters = exporters.filter(|_| !spec.uses_cnpg());
             let request = ResourceRequest::new(resources.cpu, resources.memory)
                 .with_container(spec.backup.is_some(), 100, 128)
                 .with_container(exporters.is_some_and(|e| e.postgres.is_some()), 20, 64)
@@ -275,7 +324,13 @@ fn build_workload<'a>(
                     20,
                     64,
                 );
-            new(spec.tier.as_ref(), Zones::Bound, request)
+            let plain = new(spec.tier.as_ref(), Zones::Bound, request);
+            let cluster = blueprint.postgres(component.item())?;
+            if cluster.uses_cnpg() {
+                merged_workload(blueprint.merged_cluster(cluster), plan.region, plain)
+            } else {
+                plain
+            }
         }
         Kind::RedisNode => {
             let store = blueprint.redis(component.item())?;

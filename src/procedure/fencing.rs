@@ -93,7 +93,7 @@ fn database_fence_step(builder: &ProcedureBuilder<'_>, database: SiteDatabase<'_
         )
         .with_action(StepAction::Try(database.fence_command(true)))
         .after([database.is_fenced()])
-        .with_estimate(times::stop_time(database.cluster))
+        .with_estimate(times::stop_time(database.blueprint, database.cluster))
         .superseded_by([end_of_fence])
         .cause(match database.cluster.runtime() {
             PostgresRuntime::Cnpg => {

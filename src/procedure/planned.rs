@@ -125,7 +125,7 @@ fn demotion_step(old: SiteDatabase<'_>, new: SiteDatabase<'_>) -> RecoveryStep {
         // Every instance must answer, because an unreachable instance could still be the primary.
         .after([old.check_standby(old.member_count())])
         .after(old.as_cnpg().map(CnpgDatabase::has_token))
-        .with_estimate(times::demotion_time(old.cluster))
+        .with_estimate(times::demotion_time(old.blueprint, old.cluster))
         .superseded_by([new.step_id(StepKind::PgPromote)])
         .cause_with_command(failure_cause, old.logs_command());
     RecoveryStep {

@@ -7,12 +7,15 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{ArtifactKind, File, Jobs, redis};
+use crate::blueprint::cloudnative::CLUSTER_LABEL;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Blueprint, PostgresRole, PostgresRuntime, Service, names};
+use crate::blueprint::{Blueprint, Postgres, PostgresRole, PostgresRuntime, Service, names};
 use crate::path;
 use crate::plan::chaos::{ChaosFault, ChaosRegion, Experiment, readiness_endpoint};
 
+/// The label by which CloudNativePG tells instances from the pods of Poolers.
+const POD_ROLE: &str = "cnpg.io/podRole";
 /// The label that the script puts on the one pod that it has chosen.
 const TARGET_LABEL: &str = "hagen.dev/chaos-target";
 /// The time for which the system must keep responding under the fault.
@@ -247,7 +250,31 @@ fn fault_spec(blueprint: &Blueprint, fault: &ChaosFault<'_>) -> Value {
             json!([host]),
         )
     };
+    let instances = |cluster: &Postgres, labels: Value| {
+        with(
+            running(),
+            "labelSelectors",
+            with(labels, CLUSTER_LABEL, json!(cluster.object())),
+        )
+    };
+    let chosen = || json!({TARGET_LABEL: "chosen"});
+    // The instances of an existing Cluster may lack hagen's labels, so the operator's labels select them.
+    let is_existing = |cluster: &Postgres| blueprint.merged_cluster(cluster).is_existing();
     match fault {
+        ChaosFault::Primary(cluster) if is_existing(cluster) => cut(instances(cluster, chosen())),
+        ChaosFault::Partition(cluster) if is_existing(cluster) => {
+            let mut others = instances(cluster, json!({POD_ROLE: "instance"}));
+            others["expressionSelectors"] = json!([{"key": TARGET_LABEL, "operator": "DoesNotExist"}]);
+            with(
+                cut(instances(cluster, chosen())),
+                "target",
+                json!({"mode": "all", "selector": others}),
+            )
+        }
+        ChaosFault::Api(cluster) if is_existing(cluster) => block(
+            instances(cluster, json!({POD_ROLE: "instance"})),
+            "kubernetes.default.svc",
+        ),
         ChaosFault::Pod => json!({"action": "pod-kill", "mode": "one", "selector": marked(services())}),
         ChaosFault::Zone(zone) => cut(with(running(), "nodeSelectors", json!({names::ZONE: zone}))),
         ChaosFault::Region => cut(running()),
@@ -287,7 +314,11 @@ fn leader_lookup(ground: ChaosRegion<'_>, fault: &ChaosFault<'_>) -> Option<Lead
         | ChaosFault::Partition(cluster)
         | ChaosFault::Etcd(cluster)
         | ChaosFault::Api(cluster) => {
-            let selector = part(cluster.object(), "database");
+            let selector = if ground.blueprint.merged_cluster(cluster).is_existing() {
+                format!("{CLUSTER_LABEL}={},{POD_ROLE}=instance", cluster.object())
+            } else {
+                part(cluster.object(), "database")
+            };
             let is_standby = cluster.role(ground.region) == Some(PostgresRole::Standby);
             match cluster.runtime() {
                 PostgresRuntime::Cnpg => Some(LeaderLookup {

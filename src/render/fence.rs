@@ -90,7 +90,7 @@ impl GuardedPool<'_> {
         json!({
             "name": name,
             // The pool's image need not have psql.
-            "image": self.blueprint.required_image_in(self.region, self.cluster.spec.image.as_ref()),
+            "image": self.blueprint.required_image_in(self.region, self.cluster.client_image().as_ref()),
             "command": ["/etc/fence/fence.sh", action],
             "env": self.environment(),
             "resources": {

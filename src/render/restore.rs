@@ -8,7 +8,7 @@ use super::patroni::dcs::{MONITORING, REWIND};
 use super::patroni::drill::Drill;
 use super::{Engine, TemplateError};
 use crate::assess::guided::is_replaceable;
-use crate::blueprint::cloudnative::{CLUSTER_LABEL, restored_name, server_name};
+use crate::blueprint::cloudnative::CLUSTER_LABEL;
 use crate::blueprint::raw::ConsensusKind;
 use crate::blueprint::{Blueprint, Postgres, Region, names};
 use crate::plan::versions::OutsideProgram;
@@ -231,11 +231,7 @@ pub(crate) fn render_successor_scripts(
 }
 
 fn pool_objects(cluster: &Postgres, kind: &str) -> Vec<String> {
-    Vec::from_iter(
-        cluster
-            .has_pool()
-            .then(|| format!("{kind}/{}", names::postgres_pool(&cluster.name))),
-    )
+    Vec::from_iter(cluster.has_pool().then(|| format!("{kind}/{}", cluster.pool_object())))
 }
 
 /// The archives are those of `blueprint`. The files are those of the stage and the region in which the script works.
@@ -246,6 +242,7 @@ fn cnpg_objects(
     (stage, here): (RecoveryStage, &Region),
 ) -> ManagerObjects {
     let object = cluster.object();
+    let merged = blueprint.merged_cluster(cluster);
     let region = &cluster.primary_region;
     let stage = stage.name();
     let mut places = Vec::new();
@@ -256,7 +253,7 @@ fn cnpg_objects(
                 .lost_regions
                 .keys()
                 .chain([region])
-                .map(|name| server_name(name, earlier)),
+                .map(|name| merged.server_name_in(name, earlier)),
         );
     }
     ManagerObjects {
@@ -264,14 +261,14 @@ fn cnpg_objects(
         claims: format!("--selector={CLUSTER_LABEL}={object}"),
         pools: pool_objects(cluster, "poolers.postgresql.cnpg.io"),
         schedules: vec![format!("scheduledbackups.postgresql.cnpg.io/{object}")],
-        place: server_name(region, generation),
-        copy: restored_name(&cluster.name),
+        place: merged.server_name_in(region, generation),
+        copy: cluster.restored_object(),
         directory: format!("{stage}/{}", cluster.operator_directory(&here.name)),
         cnpg: Some(CnpgRestore {
             places,
-            next_place: server_name(region, generation + 1),
+            next_place: merged.server_name_in(region, generation + 1),
             generation,
-            manifest: format!("{stage}/{}/kubernetes/{object}.yaml", here.name),
+            manifest: format!("{stage}/{}/kubernetes/{}.yaml", here.name, cluster.file_stem()),
             manager: field_manager(blueprint.spec.operations.gitops.as_ref()),
             sidecar: blueprint.image_in(
                 here,

@@ -47,6 +47,8 @@ pub(crate) enum Effort {
 #[derive(Debug, Clone, Copy)]
 enum TunableUnit {
     Seconds,
+    /// A parameter of PostgreSQL, which does not read `2m`.
+    ParameterSeconds,
     /// 10 s or 30 s.
     HealthInterval,
     Count,
@@ -109,6 +111,22 @@ impl Tunable {
         is_in_stores(&self.at)
     }
 
+    /// Whether the field is in a cluster's `kubernetes` block, which only the extensions hold.
+    pub(crate) fn is_of_cluster_block(&self) -> bool {
+        let [Step::Key(section), _, Step::Key(key), ..] = self.at.steps() else {
+            return false;
+        };
+        section == "postgres" && key == "kubernetes"
+    }
+
+    /// Whether the field overrides `kubernetes.keep`, but only if the extensions record it as written.
+    pub(crate) fn overrides_keep(&self) -> bool {
+        let [Step::Key(section), .., Step::Key(key)] = self.at.steps() else {
+            return false;
+        };
+        section == "postgres" && ["replication", "archiveTimeout"].contains(&key.as_str())
+    }
+
     /// Chooses the values to try for an input of `step`, by the name of its field. Returns `None` if hagen cannot vary
     /// the field or cannot parse its value.
     ///
@@ -120,6 +138,10 @@ impl Tunable {
             return None;
         };
         let text = input.value.as_str();
+        // Editing an observation does not change the system.
+        if input.field.contains(".kubernetes.observed.") {
+            return None;
+        }
 
         // The interval of a DNS health check is either 10 s or 30 s. It is handled before the other durations, which
         // are varied second by second.
@@ -142,13 +164,26 @@ impl Tunable {
         let count = text.parse::<u64>().ok();
         Some(match key.as_str() {
             "failures" => Self::rising(field, TunableUnit::Count, Effort::Setting, 2..=10, count?),
+            "failoverDelay" => Self::rising(field, TunableUnit::Count, Effort::Setting, 0..=target.0 / 1000, count?),
+            // A shorter time than hagen's own would cut off a healthy shutdown.
+            "switchoverDelay" => Self::rising(field, TunableUnit::Count, Effort::Setting, 60..=target.0 / 1000, count?),
+            "archive_timeout" => {
+                let now = text.parse::<Duration>().ok().filter(|time| time.secs() > 0)?.secs();
+                Self::rising(
+                    field,
+                    TunableUnit::ParameterSeconds,
+                    Effort::Setting,
+                    10..=target.0 / 1000,
+                    now,
+                )
+            }
             "min" | "max" | "maxSurge" => {
                 Self::falling(field, TunableUnit::Count, Effort::Setting, 2 * count? + 8, count?)
             }
             "members" | "replicas" | "replicasPerShard" => {
                 Self::falling(field, TunableUnit::Count, Effort::Setting, count? + 2, count?)
             }
-            "synchronousNodes" | "minReplicasToWrite" => {
+            "synchronousNodes" | "number" | "maxSyncReplicas" | "minReplicasToWrite" => {
                 Self::falling(field, TunableUnit::Count, Effort::Setting, count? + 1, count?)
             }
             "maximumLag" => {
@@ -254,6 +289,7 @@ impl Tunable {
         let amount = self.amount_at(position);
         match self.unit {
             TunableUnit::Seconds => Duration::from_secs(amount).to_string().into(),
+            TunableUnit::ParameterSeconds => format!("{amount}s").into(),
             TunableUnit::HealthInterval => format!("{}s", 10 + 20 * amount).into(),
             TunableUnit::Count => amount.into(),
             TunableUnit::Mebibytes => format!("{amount}MiB").into(),

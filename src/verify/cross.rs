@@ -36,6 +36,9 @@ pub(crate) fn find_disagreements(blueprint: &Blueprint, manifests: &[Arc<File>])
         .chain(&blueprint.jobs)
         .all(|it| it.unmanaged_object().is_none());
     let domain = blueprint.spec.platform.kubernetes.domain.as_str();
+    let generated: Vec<String> = blueprint.generated_secrets().collect();
+    let mut external = externally_created_names(blueprint);
+    external.extend(generated.iter().map(String::as_str));
     let rule_faults = || {
         rules::check_references(blueprint, &view)
             .into_iter()
@@ -46,7 +49,7 @@ pub(crate) fn find_disagreements(blueprint: &Blueprint, manifests: &[Arc<File>])
         let world = world::RegionObjects::new(&files, view.cluster());
         let searches: [&(dyn Fn() -> Vec<world::FileFault> + Sync); 5] = [
             &|| world.find_duplicates(),
-            &|| operator::find_missing_owners(&world),
+            &|| operator::find_missing_owners(blueprint, &world),
             &|| selectors::find_missing_targets(&world),
             &|| {
                 if has_all_peers {
@@ -55,7 +58,7 @@ pub(crate) fn find_disagreements(blueprint: &Blueprint, manifests: &[Arc<File>])
                     Vec::new()
                 }
             },
-            &|| references::find_missing_references(&world, &externally_created_names(blueprint)),
+            &|| references::find_missing_references(&world, &external),
         ];
         searches.par_iter().flat_map_iter(|search| search()).collect::<Vec<_>>()
     });

@@ -9,6 +9,7 @@ mod dashboards;
 mod drills;
 mod escaping;
 mod examples;
+mod existing_cluster;
 mod gitops;
 mod invariants;
 mod machines;

@@ -2,6 +2,7 @@
 
 mod broken;
 mod environments;
+mod existing_clusters;
 mod floods;
 mod input;
 mod language;

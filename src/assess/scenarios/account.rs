@@ -11,6 +11,7 @@ use crate::assess::requirement::RecoveryResource::{Backup, ControlPlane, Images,
 use crate::assess::requirement::Requirement;
 use crate::assess::survival::account::{AccountFault, AccountProvider, LostAccount};
 use crate::assess::survival::backup::retention_requirement;
+use crate::assess::survival::existing_backups::ExistingBackups;
 use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::time::{Bound, Time};
 use crate::assess::{constants as constant, dump, people, restore};
@@ -204,10 +205,25 @@ impl<'a> AccountRecovery<'a> {
     }
 
     fn postgres_effect(&self, cluster: &SystemPart<'_, Postgres>) -> Effect {
+        let existing = ExistingBackups::new(cluster.blueprint, cluster, VolumeFault::Account);
+        let own = match existing.local_archive() {
+            Some(need) => self.unrestorable(cluster, need),
+            None => self.rendered_backup_effect(cluster),
+        };
+        match own.loss.as_ref().and_then(|loss| existing.better_backup(loss)) {
+            Some(copy) => self.restored(vec![copy.need], copy.work.into(), copy.loss.into()),
+            None => own,
+        }
+    }
+
+    fn rendered_backup_effect(&self, cluster: &SystemPart<'_, Postgres>) -> Effect {
         let blueprint = cluster.blueprint;
         let dumps = || dump::rebuild_time(blueprint, cluster).zip(dump::data_loss(blueprint, cluster));
         let archive = restore::restore_time(blueprint, cluster, false).map(|it| (it, backup::archive_loss(cluster)));
         let Some((own, (restore, loss))) = cluster.spec.backup.as_ref().zip(archive.or_else(dumps)) else {
+            if blueprint.merged_cluster(cluster).is_existing() {
+                return self.without_copies(cluster, "hagen found", Some("`backup`"));
+            }
             let field = match &cluster.spec.backup {
                 _ if cluster.is_self_hosted() => "`backup`",
                 Some(_) => "`backup.tool: pg-dump`, the only tool that reaches a provider's database",
@@ -216,7 +232,7 @@ impl<'a> AccountRecovery<'a> {
             return self.store_without_copies(cluster, cluster.is_self_hosted(), Some(field));
         };
         let provider = self.provider_of(&cluster.item);
-        let full_gap = Some(longest_gap(&own.full));
+        let full_gap = restore::fixed_backup_period(blueprint, cluster).or_else(|| Some(longest_gap(&own.full)));
         self.restore_copies(
             cluster,
             OwnCopies {

@@ -178,6 +178,8 @@ fn find_store_copy(
         CopySearch {
             blueprint: pods.blueprint,
             name,
+            at: crate::path!["stores", name],
+            item: store.item(name),
             store,
             fault,
             lost_zones: &zones,

@@ -1,22 +1,22 @@
 //! Failures of PostgreSQL under the CloudNativePG operator, inside its region.
 
 use super::case::Effect;
-use super::commits::{crash_loss, leaderless_alarm, local_commit, no_loss, unconfirmed_standbys};
+use super::commits::{crash_loss, leaderless_alarm, local_commit, standby_count_field, unconfirmed_standbys};
 use super::hit::{CopyPlacement, Hit};
 use super::system::SystemPart;
 use super::{restores, service};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::Requirement;
-use crate::assess::survival::node_pool::DatabaseNodes;
 use crate::assess::survival::standby;
 use crate::assess::time::Time;
 use crate::blueprint::Postgres;
-use crate::blueprint::cloudnative::SWITCHOVER_DELAY;
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::Replication;
 use crate::blueprint::service::START;
+use crate::blueprint::units::Duration;
 
-type CnpgPart<'a> = SystemPart<'a, Postgres>;
+pub(super) type CnpgPart<'a> = SystemPart<'a, Postgres>;
 
 /// From the operator's decision until clients write again.
 fn takeover_time(cluster: &CnpgPart<'_>) -> Derivation {
@@ -59,6 +59,18 @@ pub(super) fn node_loss_detection<T>(cluster: &SystemPart<'_, T>) -> Term {
     term
 }
 
+/// The time for which the operator waits before it starts a failover.
+pub(super) fn failover_delay(cluster: &CnpgPart<'_>) -> Derivation {
+    let merged = cluster.blueprint.merged_cluster(cluster);
+    let Some(seconds @ 1..) = merged.block.spec.field("failoverDelay").as_u64() else {
+        return Derivation::default();
+    };
+    let time = Time::exactly(Duration::from_millis(seconds.saturating_mul(1000)));
+    Term::new("delay", "the failover delay passes", time, "failoverDelay (X-MS-210)")
+        .with_input(&merged.block_field("spec.failoverDelay"), seconds)
+        .into()
+}
+
 /// The failover after the loss of the primary's node, which the operator or its plugin may have shared.
 pub(crate) fn failover_time(cluster: &CnpgPart<'_>) -> Derivation {
     let away = if cluster.spec.backup.is_some() {
@@ -68,17 +80,25 @@ pub(crate) fn failover_time(cluster: &CnpgPart<'_>) -> Derivation {
     };
     node_loss_detection(cluster)
         .then(cluster.constant_term(away))
+        .then(failover_delay(cluster))
         .then(takeover_time(cluster))
 }
 
 /// The operator has no limit for the lag of the standby that it promotes.
-fn asynchronous_loss(cluster: &CnpgPart<'_>) -> Derivation {
+pub(super) fn asynchronous_loss(cluster: &CnpgPart<'_>) -> Derivation {
+    let block = cluster.blueprint.merged_cluster(cluster).block;
     let lag = cluster.constant_term(constant::OPERATOR_LAG);
     match local_commit(cluster) {
         Some(value) => lag.with_input(&cluster.field_path("parameters.synchronous_commit"), value),
         None if cluster.spec.replication.is_synchronous() => {
-            lag.with_input(&cluster.field_path("synchronousNodes"), cluster.spec.synchronous_nodes)
+            lag.with_input(&standby_count_field(cluster), cluster.spec.synchronous_nodes)
         }
+        // `replication` cannot be set beside the block's own settings, so no remediation may name it.
+        None if block.spec.at("postgresql.synchronous").is_object() => lag.with_input(
+            &cluster.field_path("kubernetes.spec.postgresql.synchronous"),
+            "standbys outside the Cluster may confirm commits",
+        ),
+        None if block.spec.field("maxSyncReplicas").is_number() => lag.with_input(&standby_count_field(cluster), 0),
         None => lag.with_input(&cluster.field_path("replication"), "asynchronous"),
     }
     .into()
@@ -92,20 +112,8 @@ pub(crate) fn failover_loss(cluster: &CnpgPart<'_>) -> Derivation {
     asynchronous_loss(cluster)
 }
 
-/// The loss of machines. The primary is taken to run on one of them.
-pub(crate) fn loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
-    let mut effect = member_loss_effect(cluster, hit);
-    let region = cluster.blueprint.primary();
-    let need = DatabaseNodes::new(cluster.blueprint, cluster).map(|nodes| match hit {
-        Hit::Primaries(_) => nodes.assumed_room(),
-        Hit::Nodes(count) => nodes.after_loss(region, &[], count),
-        Hit::Zones(zones) => nodes.after_loss(region, zones, 0),
-    });
-    effect.outage = effect.outage.requiring(need);
-    effect
-}
-
-fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
+/// The loss of machines under hagen's own placement.
+pub(super) fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
     let spec = &cluster.spec;
     let region = cluster.blueprint.primary();
     let members = CopyPlacement::spread(cluster.member_count(region), region);
@@ -131,12 +139,19 @@ fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
     if is_strict && left <= wanted {
         return stuck(repair("strict mode blocks writes without enough standbys")).with_loss(loss);
     }
-    if cluster.has_failover_quorum() && (takes_standbys || is_strict && members.max_lost(hit) > wanted) {
+    if cluster.blueprint.merged_cluster(cluster).has_failover_quorum()
+        && (takes_standbys || is_strict && members.max_lost(hit) > wanted)
+    {
         let why = "the standbys that are left may lack commits, so the operator promotes none of them";
         return stuck(unconfirmed_standbys(cluster, why, "F-CN-122", members.max_lost(hit))).with_loss(loss);
     }
-    let mut outage = failover_time(cluster);
-    let pools = spec.pool.replicas;
+    Effect::new(with_pool_return(cluster, hit, failover_time(cluster))).with_loss(loss)
+}
+
+/// Extends an outage until hagen's own pool runs again, if the failure may take all its pods.
+pub(super) fn with_pool_return(cluster: &CnpgPart<'_>, hit: Hit<'_>, mut outage: Derivation) -> Derivation {
+    let region = cluster.blueprint.primary();
+    let pools = cluster.spec.pool.replicas;
     if cluster.has_pool()
         && !matches!(hit, Hit::Primaries(_))
         && CopyPlacement::spread(pools as usize, region).min_remaining(hit) == 0
@@ -152,7 +167,7 @@ fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
             node_loss_detection(cluster).then(replaced.with_input(&cluster.field_path("pool.replicas"), pools)),
         );
     }
-    Effect::new(outage).with_loss(loss)
+    outage
 }
 
 /// PostgreSQL dies on the primary while its node runs.
@@ -164,38 +179,23 @@ pub(crate) fn crash_effect(cluster: &CnpgPart<'_>) -> Effect {
             .then(cluster.constant_term(constant::CRASH_RECOVERY));
         return Effect::new(restarted).with_loss(crash_loss(cluster));
     }
-    Effect::new(noticed.then(takeover_time(cluster))).with_loss(failover_loss(cluster))
+    Effect::new(noticed.then(failover_delay(cluster)).then(takeover_time(cluster))).with_loss(failover_loss(cluster))
 }
 
 /// A planned change of the primary, whose disk may be too slow for a clean shutdown.
 pub(crate) fn switchover_time(cluster: &CnpgPart<'_>) -> Derivation {
-    let time = Time::new(0, 1000, SWITCHOVER_DELAY * 1000);
-    Term::new(
+    let merged = cluster.blueprint.merged_cluster(cluster);
+    let seconds = merged.switchover_delay();
+    let time = Time::new(0, 1000, seconds.saturating_mul(1000));
+    let mut shutdown = Term::new(
         "shutdown",
         "the primary shuts down",
         time,
         "the rendered switchoverDelay (F-CN-121)",
-    )
-    .then(takeover_time(cluster))
-}
-
-/// The Kubernetes API is gone for some time. `and_member` says whether the primary is lost meanwhile.
-pub(crate) fn without_api(cluster: &CnpgPart<'_>, and_member: bool) -> Effect {
-    if !and_member {
-        let goes_on = Term::zero_time(
-            "the primary keeps serving as long as it reaches all other instances",
-            "F-CN-127",
-        );
-        return Effect::new(goes_on)
-            .with_loss(no_loss())
-            .note("No failover is possible meanwhile.");
+    );
+    if merged.keeps(KeptGroup::Settings) {
+        "the Cluster's switchoverDelay (F-CN-121)".clone_into(&mut shutdown.source);
+        shutdown = shutdown.with_input(&merged.block_field("spec.switchoverDelay"), seconds);
     }
-    let back = cluster
-        .constant_term(constant::PROVIDER_REPAIR)
-        .with_description("nothing fails over until the Kubernetes API returns");
-    let failed = loss_effect(cluster, Hit::Primaries(1));
-    Effect {
-        outage: back.then(failed.outage.clone()),
-        ..failed
-    }
+    shutdown.then(takeover_time(cluster))
 }

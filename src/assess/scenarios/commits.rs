@@ -1,21 +1,40 @@
-//! Commit durability and the missing-leader alert, for both Patroni and CloudNativePG.
+//! Commit durability, leases and the missing-leader alert, for both Patroni and CloudNativePG.
 
 use super::system::SystemPart;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::people::Alarm;
 use crate::assess::requirement::RecoveryResource;
 use crate::assess::time::{Bound, Time};
+use crate::blueprint::raw::ConsensusKind;
+use crate::blueprint::units::Duration;
 use crate::blueprint::{Postgres, PostgresRuntime};
+use crate::document::Path;
 use crate::plan::alert_timing;
 
 type CommitPart<'a> = SystemPart<'a, Postgres>;
 
 /// The alert that fires when no failover comes.
-pub(crate) fn leaderless_alarm(cluster: &Postgres) -> Alarm {
-    Alarm::new(match cluster.runtime() {
+pub(crate) fn leaderless_alarm(cluster: &CommitPart<'_>) -> Alarm {
+    let mut alarm = Alarm::new(match cluster.runtime() {
         PostgresRuntime::Cnpg => alert_timing::CNPG_LEADER_MISSING,
         PostgresRuntime::Patroni | PostgresRuntime::External => alert_timing::patroni_leader_missing(cluster),
-    })
+    });
+    // The alert reads one of CloudNativePG's default queries.
+    let block = cluster.blueprint.merged_cluster(cluster).block;
+    alarm.has_signal = block.spec.at("monitoring.disableDefaultQueries") != true;
+    alarm
+}
+
+/// The field that sets how many standbys confirm a commit.
+pub(super) fn standby_count_field(cluster: &CommitPart<'_>) -> Path {
+    let merged = cluster.blueprint.merged_cluster(cluster);
+    if !merged.keeps_replication() {
+        cluster.field_path("synchronousNodes")
+    } else if merged.block.spec.at("postgresql.synchronous").is_object() {
+        merged.block_field("spec.postgresql.synchronous.number")
+    } else {
+        merged.block_field("spec.maxSyncReplicas")
+    }
 }
 
 /// The value of `synchronous_commit`, if commits wait for no standby.
@@ -55,11 +74,20 @@ pub(crate) fn no_loss() -> Derivation {
 
 /// The repair after a fault that takes `lost` members, among which may be all that confirmed a commit.
 pub(crate) fn unconfirmed_standbys(cluster: &CommitPart<'_>, why: &str, source: &str, lost: usize) -> Term {
-    let at = cluster.field_path("synchronousNodes");
+    let at = standby_count_field(cluster);
     let repair = cluster
         .repair_step(why, source)
         .with_input(&at, cluster.spec.synchronous_nodes);
     let fix = format!("set `{at}` to {lost}, or run at most one instance in each zone");
     let need = (repair.time.bound == Bound::Unbounded).then(|| RecoveryResource::Standby.lost(&at, why, fix));
     repair.requiring(need)
+}
+
+pub(super) fn lease_expiry(ttl: Duration, wait: Duration, consensus: ConsensusKind) -> Term {
+    let (late, source) = match consensus {
+        ConsensusKind::Etcd => (0, "ttl − loopWait … ttl (X-PT-1)"),
+        ConsensusKind::Kubernetes => (wait.millis() + 500, "ttl − loopWait … ttl + loopWait + 0.5 s (X-PT-2)"),
+    };
+    let time = Time::between(ttl.millis().saturating_sub(wait.millis()), ttl.millis() + late);
+    Term::new("lease", "the leader key expires", time, source)
 }

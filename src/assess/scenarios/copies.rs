@@ -4,10 +4,13 @@ use super::system::SystemPart;
 use super::{backup, managed};
 use crate::assess::backup_replica::BackupReplica;
 use crate::assess::constants as constant;
-use crate::assess::derivation::{Derivation, LagWatch};
+use crate::assess::derivation::{Derivation, LagWatch, Term};
 use crate::assess::people::Alarm;
 use crate::assess::requirement::{RecoveryResource, Requirement};
+use crate::assess::restore::restore_doubts;
 use crate::assess::survival::backup::undersized_volume;
+use crate::assess::survival::existing_backups::ExistingBackups;
+use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::survival::{LostRegions, standby};
 use crate::assess::time::{Bound, Millis};
 use crate::blueprint::raw::{Scenario, Severity};
@@ -90,8 +93,23 @@ pub(crate) fn database_loss(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]
     if !cluster.is_self_hosted() {
         return managed::without_copy(cluster).unwrap_or_else(|| unlocated_backups(cluster));
     }
+    surviving_backup(cluster, lost).0
+}
+
+/// The data loss of a self-hosted database's best backup. If hagen does not render that backup, its restore is
+/// returned too, because the recovery has no step for it.
+pub(super) fn surviving_backup(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]) -> (Derivation, Option<Term>) {
+    let fault = VolumeFault::Regions(LostRegions::new(cluster.blueprint, lost));
+    let existing = ExistingBackups::new(cluster.blueprint, cluster, fault);
     let to = cluster.spec.backup.as_ref().map_or(&[][..], |backup| &backup.to);
-    backup::loss_off_site(cluster, to, lost, backup::archive_loss(cluster))
+    let loss = match existing.local_archive() {
+        Some(need) => backup::archive_loss(cluster).requiring([need]),
+        None => backup::loss_off_site(cluster, to, lost, backup::archive_loss(cluster)),
+    };
+    match existing.better_backup(&loss) {
+        Some(copy) => (copy.loss.into(), Some(copy.work)),
+        None => (loss, None),
+    }
 }
 
 /// The loss of a database that has no declared copy elsewhere, and whose provider may keep its backups anywhere.
@@ -153,6 +171,9 @@ pub(super) fn copy_needs(blueprint: &Blueprint, item: &str, loss: &Derivation) -
             } else {
                 cluster.and_then(undersized_volume)
             });
+            if let Some(cluster) = cluster.filter(|cluster| cluster.spec.backup.is_some() && !is_promoted(loss)) {
+                needs.extend(restore_doubts(blueprint, cluster));
+            }
             needs
         }
         Some(ItemRef::Storage(_)) => needs,

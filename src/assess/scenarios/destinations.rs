@@ -2,7 +2,7 @@
 
 use super::backup::{intact_data, keeps_data, unrestorable};
 use super::case::{Effect, FaultCase};
-use super::restores::{postgres_restore, redis_restore};
+use super::restores::{other_postgres_restore, postgres_restore, redis_restore};
 use super::storage::bucket_restore;
 use super::system::{System, SystemPart};
 use crate::assess::derivation::{Derivation, Term};
@@ -70,7 +70,9 @@ fn loss_for_postgres(cluster: &SystemPart<'_, Postgres>, destination: &str) -> O
     Some(DestinationLoss {
         item: cluster.item.clone(),
         immediate,
-        restore: has_other_backup.then(|| postgres_restore(cluster, false)),
+        restore: has_other_backup
+            .then(|| postgres_restore(cluster, false))
+            .or_else(|| other_postgres_restore(cluster)),
     })
 }
 

@@ -1,5 +1,6 @@
 //! Counts the copies of a component that a failure takes down.
 
+use crate::assess::survival::volumes::VolumeFault;
 use crate::blueprint::Region;
 use crate::blueprint::raw::Scenario;
 
@@ -70,7 +71,15 @@ impl Hit<'_> {
     }
 }
 
-impl Hit<'_> {
+impl<'a> Hit<'a> {
+    /// What the failure does to volumes, with the lost zones if they are known.
+    pub(super) const fn volume_fault(self) -> (VolumeFault<'a>, &'a [&'a str]) {
+        match self {
+            Self::Zones(zones) => (VolumeFault::Zone, zones),
+            Self::Nodes(_) | Self::Primaries(_) => (VolumeFault::Node, &[]),
+        }
+    }
+
     pub(super) const fn scenario(self) -> Scenario {
         match self {
             Self::Primaries(_) => Scenario::PrimaryLoss,

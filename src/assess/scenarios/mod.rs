@@ -22,6 +22,7 @@ mod hosted;
 mod lifecycle;
 mod limits;
 mod managed;
+mod merged_cluster;
 mod outside;
 mod place;
 mod postgres;

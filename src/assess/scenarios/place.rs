@@ -3,15 +3,16 @@
 use super::backup::{intact_data, keeps_data};
 use super::case::{Effect, FaultCase};
 use super::hit::Hit;
-use super::system::{StorePart, System, SystemPart, map_effects};
+use super::system::{System, SystemPart, map_effects};
 use super::{declared, postgres, redis, region, service};
 use crate::assess::constants as constant;
 use crate::assess::derivation::Term;
 use crate::assess::requirement::RecoveryResource;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::Region;
+use crate::blueprint::pod_place::PodPlace;
 use crate::blueprint::raw::{ConsensusKind, Strategy};
-use crate::blueprint::{Service, strategy};
+use crate::blueprint::{Postgres, Service, strategy};
 use crate::path;
 use crate::plan::pod_profile::PodProfile;
 
@@ -28,6 +29,13 @@ fn widen_lone_nodes<'a>(hit: Hit<'a>, region: &Region, zones: &'a [&'a str], in_
     }
 }
 
+/// Whether its instances are pods that are spread evenly, so that any zone stands for all.
+fn has_even_pods(cluster: &SystemPart<'_, Postgres>) -> bool {
+    cluster.is_self_hosted()
+        && cluster.on_kubernetes()
+        && !cluster.blueprint.merged_cluster(cluster).is_assessed_as_declared()
+}
+
 pub(crate) fn node_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let home = system.blueprint.primary();
     let zones: Vec<&str> = home.spec.zones.iter().map(String::as_str).collect();
@@ -37,7 +45,7 @@ pub(crate) fn node_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
             declared::pod_loss_effect(pods, Hit::Nodes(count))
         })
         .chain(map_effects(system.postgres(), move |cluster| {
-            postgres::loss_effect(cluster, hit(count, cluster.is_self_hosted() && cluster.on_kubernetes()))
+            postgres::loss_effect(cluster, hit(count, has_even_pods(cluster)))
         }))
         .chain(map_effects(system.redis(), move |store| {
             redis::loss_effect(store, hit(count, store.on_kubernetes() && store.in_region(home)))
@@ -102,15 +110,15 @@ fn worst_pod_zones(pods: &SystemPart<'_, Service>, count: usize) -> Effect {
     declared::pod_loss_effect(pods, Hit::Zones(&zones[..count.min(zones.len())]))
 }
 
-/// The same for a declared store, whose members may lie in zones that its region does not list.
-fn worst_store_zones(store: &StorePart<'_>, count: usize) -> Effect {
-    let mut region = store.region.clone();
-    for zone in store.places.iter().filter_map(|place| place.zone.as_ref()) {
+/// The region with the zones of these places, which it need not list.
+fn with_zones_of(region: &Region, places: &[PodPlace]) -> Region {
+    let mut region = region.clone();
+    for zone in places.iter().filter_map(|place| place.zone.as_ref()) {
         if !region.spec.zones.contains(zone) {
             region.spec.zones.push(zone.clone());
         }
     }
-    worst_zones(&region, count > 1, |hit| declared::loss_effect(store, hit))
+    region
 }
 
 /// The cases of the scenario `zone-loss`, in this order:
@@ -165,7 +173,9 @@ fn primary_zone_effects(system: &System<'_>, lost_zones: usize) -> Vec<(String, 
 
     let mut effects: Vec<_> = service::pod_effects(system, primary, |pods| worst_pod_zones(pods, lost_zones)).collect();
     for cluster in system.postgres() {
-        let effect = worst_zones(primary, twice, |hit| postgres::loss_effect(&cluster, hit));
+        let instances = system.blueprint.merged_cluster(&cluster).declared_instances(primary);
+        let region = with_zones_of(primary, &instances.places);
+        let effect = worst_zones(&region, twice, |hit| postgres::loss_effect(&cluster, hit));
         effects.push((cluster.item, effect));
     }
     for store in system.redis() {
@@ -173,7 +183,8 @@ fn primary_zone_effects(system: &System<'_>, lost_zones: usize) -> Vec<(String, 
         effects.push((store.item, effect));
     }
     for store in system.standalone_stores() {
-        let effect = worst_store_zones(&store, lost_zones);
+        let region = with_zones_of(store.region, &store.places);
+        let effect = worst_zones(&region, twice, |hit| declared::loss_effect(&store, hit));
         effects.push((store.item, effect));
     }
     if lost_zones == 1 {
@@ -331,7 +342,7 @@ pub(super) fn hit_effects(system: &System<'_>, region: &Region, hit: Hit<'_>) ->
     let stores = system.redis().filter(|store| store.in_region(region));
     service::pod_effects(system, region, |pods| declared::pod_loss_effect(pods, hit))
         .chain(map_effects(system.postgres().filter(|_| region.is_primary()), |it| {
-            postgres::loss_effect(it, widened(it.is_self_hosted() && it.on_kubernetes()))
+            postgres::loss_effect(it, widened(has_even_pods(it)))
         }))
         .chain(map_effects(stores.map(|store| store.with_region(region)), |store| {
             redis::loss_effect(store, widened(store.on_kubernetes()))

@@ -1,12 +1,12 @@
 //! Failures of PostgreSQL inside its region.
 
 use super::case::{Effect, FaultCase};
-use super::cloudnative;
-use super::commits::{crash_loss, local_commit, unconfirmed_standbys};
+use super::commits::{crash_loss, lease_expiry, local_commit, unconfirmed_standbys};
 pub(crate) use super::commits::{leaderless_alarm, no_loss};
 use super::hit::{CopyPlacement, Hit};
 use super::system::{System, SystemPart, map_effects};
 use super::{backup, restores, service};
+use super::{cloudnative, merged_cluster};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::people::Alarm;
@@ -14,7 +14,6 @@ use crate::assess::survival::standby;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::raw::{ConsensusKind, Replication, Watchdog};
 use crate::blueprint::service::START;
-use crate::blueprint::units::Duration;
 use crate::blueprint::{Postgres, PostgresRuntime};
 use crate::plan::{alert_timing, router};
 
@@ -70,15 +69,6 @@ pub(crate) fn takeover_time(cluster: &AssessedPatroni<'_>, gone: usize) -> Deriv
         promote = backlog.then(promote.requiring([standby::local_standby(cluster)]));
     }
     cluster.constant_term(constant::ELECTION).then(promote).then(last)
-}
-
-pub(super) fn lease_expiry(ttl: Duration, wait: Duration, consensus: ConsensusKind) -> Term {
-    let (late, source) = match consensus {
-        ConsensusKind::Etcd => (0, "ttl − loopWait … ttl (X-PT-1)"),
-        ConsensusKind::Kubernetes => (wait.millis() + 500, "ttl − loopWait … ttl + loopWait + 0.5 s (X-PT-2)"),
-    };
-    let time = Time::between(ttl.millis().saturating_sub(wait.millis()), ttl.millis() + late);
-    Term::new("lease", "the leader key expires", time, source)
 }
 
 pub(crate) fn failover_time(cluster: &AssessedPatroni<'_>, gone: usize) -> Derivation {
@@ -334,7 +324,7 @@ fn unknown_without_zones(
 pub(crate) fn loss_effect(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Effect {
     match cluster.runtime() {
         PostgresRuntime::Patroni => lost_under_patroni(cluster, hit),
-        PostgresRuntime::Cnpg => cloudnative::loss_effect(cluster, hit),
+        PostgresRuntime::Cnpg => merged_cluster::loss_effect(cluster, hit),
         PostgresRuntime::External => external_failover(cluster, hit),
     }
 }
@@ -418,7 +408,7 @@ pub(crate) fn host_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
 fn crash_effect(cluster: &AssessedPatroni<'_>) -> Effect {
     match cluster.runtime() {
         PostgresRuntime::Patroni => crashed_under_patroni(cluster),
-        PostgresRuntime::Cnpg => cloudnative::crash_effect(cluster),
+        PostgresRuntime::Cnpg => merged_cluster::crash_effect(cluster),
         PostgresRuntime::External => external_failover(cluster, Hit::Primaries(1)),
     }
 }
@@ -483,7 +473,7 @@ pub(crate) fn patroni_crash_cases(system: &System<'_>) -> Vec<FaultCase> {
 /// The consensus store is gone for some time. `and_member` says whether a member is lost meanwhile.
 pub(crate) fn without_consensus(cluster: &AssessedPatroni<'_>, and_member: bool) -> Effect {
     match cluster.runtime() {
-        PostgresRuntime::Cnpg => cloudnative::without_api(cluster, and_member),
+        PostgresRuntime::Cnpg => merged_cluster::without_api(cluster, and_member),
         PostgresRuntime::Patroni | PostgresRuntime::External => patroni_without_consensus(cluster, and_member),
     }
 }

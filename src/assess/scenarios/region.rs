@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 
 use super::backup;
 use super::case::{Effect, FaultCase};
-use super::copies::{copy_notes, database_loss, is_promoted, redis_loss};
+use super::copies::{copy_notes, database_loss, is_promoted, redis_loss, surviving_backup};
 use super::managed;
 use super::system::{EVERY_REGION, RegionRecovery};
 use super::system::{System, SystemPart, map_effects};
@@ -34,6 +34,12 @@ fn database_effect(cluster: &SystemPart<'_, Postgres>, lost: &Region, recovery: 
     if loss.time.bound == Bound::Unbounded && !is_promoted(&loss) {
         let gone = Term::unbounded("no-backup", "no replica and no backup survives", "R-BK-04");
         return Effect::new(gone.requiring(loss.requirements().cloned())).with_loss(loss);
+    }
+    if cluster.uses_cnpg()
+        && !is_promoted(&loss)
+        && let (_, Some(restore)) = surviving_backup(cluster, &[lost])
+    {
+        return Effect::new(recovery.serves.clone().then(restore)).with_loss(loss);
     }
     let notes = copy_notes(cluster, &loss);
     let loss = loss.requiring(risks_split_brain(cluster.blueprint, cluster).then(|| {

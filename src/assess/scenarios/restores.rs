@@ -11,6 +11,8 @@ use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::{RecoveryResource, Requirement, RequirementStatus};
 use crate::assess::survival::backup::{self, provider_retention, retention_requirement};
+use crate::assess::survival::existing_backups::ExistingBackups;
+use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::{dump, guided};
 use crate::blueprint::offer::Days;
 use crate::blueprint::raw::Reference;
@@ -31,7 +33,18 @@ pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad
     let decided = time_to_decide(cluster);
     let loss = archive_loss(cluster);
     let own = cluster.spec.backup.as_ref().map(|backup| backup.retention);
-    let own = retention_requirement(blueprint, &cluster.field_path("backup.retention"), own, decided.worst());
+    let policy = blueprint
+        .merged_cluster(cluster)
+        .block
+        .object_store
+        .spec
+        .field("retentionPolicy");
+    let field = if policy.is_null() {
+        "backup.retention"
+    } else {
+        "kubernetes.objectStore.spec.retentionPolicy"
+    };
+    let own = retention_requirement(blueprint, &cluster.field_path(field), own, decided.worst());
     let (work, loss, kept) = match blueprint.managed_store(&cluster.item) {
         Some(store) => {
             let kept = provider_retention(blueprint, &store);
@@ -49,7 +62,22 @@ pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad
         ),
         None => (managed::restore_time(cluster), loss, own),
     };
-    restore_effect(decided, work, with_retention(loss, kept)).note(UNNOTICED)
+    let loss = with_retention(loss, kept);
+    let effect = match ExistingBackups::new(blueprint, cluster, VolumeFault::Corruption).better_backup(&loss) {
+        Some(copy) => restore_effect(decided, copy.work.into(), copy.loss.into()),
+        None => restore_effect(decided, work, loss),
+    };
+    effect.note(UNNOTICED)
+}
+
+/// A restore from a backup that hagen does not render, if the database has one.
+pub(super) fn other_postgres_restore(cluster: &SystemPart<'_, Postgres>) -> Option<Effect> {
+    let copy = ExistingBackups::new(cluster.blueprint, cluster, VolumeFault::Corruption).other_backup()?;
+    Some(restore_effect(
+        time_to_decide(cluster),
+        copy.work.into(),
+        copy.loss.into(),
+    ))
 }
 
 /// The retention matters only for backups that are made.
@@ -140,8 +168,19 @@ pub(super) fn replacement_needs<T>(
 /// The loss of every member of a self-hosted database.
 pub(super) fn memberless_effect(cluster: &SystemPart<'_, Postgres>, hit: Hit<'_>, repair: Term) -> Effect {
     let to = cluster.spec.backup.as_ref().map_or(&[][..], |backup| &backup.to);
-    let loss = archive_loss(cluster).requiring(backup::outlives_machines(cluster.blueprint, to));
-    let work = guided::guided_time(cluster.blueprint, cluster, false)
+    let (fault, lost_zones) = hit.volume_fault();
+    let mut existing = ExistingBackups::new(cluster.blueprint, cluster, fault);
+    existing.lost_zones = lost_zones;
+
+    let place = existing
+        .local_archive()
+        .or_else(|| backup::outlives_machines(cluster.blueprint, to));
+    let loss = archive_loss(cluster).requiring(place);
+    let (work, loss) = match existing.better_backup(&loss) {
+        Some(copy) => (Some(Derivation::from(copy.work)), Derivation::from(copy.loss)),
+        None => (guided::guided_time(cluster.blueprint, cluster, false), loss),
+    };
+    let work = work
         .zip(replacement_needs(cluster, cluster.region, hit, to))
         .map(|(work, needs)| work.requiring(loss.requirements().cloned().chain(needs)));
     let outage = cluster

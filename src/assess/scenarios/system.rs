@@ -13,7 +13,7 @@ use crate::assess::people::{self, Alarm};
 use crate::assess::state::RegionShortages;
 use crate::assess::survival::replacements::PlacedCluster;
 use crate::blueprint::declared_stores::DeclaredStore;
-use crate::blueprint::{Blueprint, Need, Postgres, Redis, Region, Service};
+use crate::blueprint::{Blueprint, ItemRef, Need, Postgres, Redis, Region, Service};
 use crate::document::{Path, Step};
 use crate::path;
 use crate::plan::Plan;
@@ -98,9 +98,25 @@ pub(crate) struct SystemPart<'a, T> {
 
 pub(crate) type StorePart<'a> = SystemPart<'a, DeclaredStore>;
 
-impl StorePart<'_> {
+impl<'a> StorePart<'a> {
+    /// The instances of a cluster under `postgres`, whose field `kubernetes.observed` is shaped like a store.
+    pub(crate) fn for_cluster(cluster: &SystemPart<'a, Postgres>, store: &'a DeclaredStore) -> Self {
+        Self {
+            at: cluster.field_path("kubernetes.observed"),
+            ..cluster.system.part("postgres", &cluster.name, store)
+        }
+    }
+
+    /// The cluster under `postgres` that it stands for, if any.
+    pub(crate) fn rendered_cluster(&self) -> Option<SystemPart<'a, Postgres>> {
+        let Some(ItemRef::Postgres(name)) = ItemRef::parse(&self.item) else {
+            return None;
+        };
+        Some(self.system.part("postgres", name, self.blueprint.postgres(name)?))
+    }
+
     pub(crate) fn name(&self) -> &str {
-        if let Some(Step::Key(name)) = self.at.steps().last() {
+        if let Some(Step::Key(name)) = self.at.steps().get(1) {
             name
         } else {
             &self.item

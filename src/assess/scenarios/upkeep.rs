@@ -78,7 +78,12 @@ pub(crate) fn slow_disk(system: &System<'_>) -> Vec<FaultCase> {
                     .then(postgres::takeover_time(cluster, 1))
             }
         };
-        switchover_effect(cluster, cluster.member_count(cluster.blueprint.primary()), switchover)
+        let observed = &cluster.blueprint.merged_cluster(cluster).block.observed;
+        let unready = observed.as_ref().map_or(0, |observed| observed.unready as usize);
+        let ready = cluster
+            .member_count(cluster.blueprint.primary())
+            .saturating_sub(unready);
+        switchover_effect(cluster, ready, switchover)
     };
     let of_redis = |store: &SystemPart<'_, Redis>| {
         switchover_effect(

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use super::limits::capacity_limits;
 use super::model::{Limit, RegionState, Serving, State, Survival};
-use super::question::{Load, Loss};
+use super::question::{Damage, Load, Loss};
 use super::serving::{ServingByName, own_states, propagate_to_clients, stuck_records};
 use super::site::DamagedRegion;
 use crate::assess::callers::CallGraph;
-use crate::blueprint::{ItemRef, Region};
+use crate::blueprint::{ItemRef, Postgres, Region};
 use crate::plan::Plan;
 
 pub(crate) struct Aftermath<'a> {
@@ -49,9 +49,21 @@ impl<'a> Aftermath<'a> {
         };
         let blueprint = self.plan.blueprint;
         let clusters = blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted());
+        let clusters = clusters.filter(|cluster| !self.may_hit_observed_pods(cluster, region));
         let clusters = clusters.map(|cluster| ItemRef::Postgres(&cluster.name));
         let stores = clusters.chain(blueprint.redis.iter().map(|store| ItemRef::Redis(&store.name)));
         stores.map(|store| store.to_string()).filter(is_spared).collect()
+    }
+
+    /// The plan knows neither the user's own Poolers nor the operator, so its counts cannot show that they are spared.
+    fn may_hit_observed_pods(&self, cluster: &Postgres, region: &Region) -> bool {
+        let merged = self.plan.blueprint.merged_cluster(cluster);
+        let damage = Damage {
+            region,
+            losses: self.losses,
+        };
+        let is_intact = |zone: &str| !damage.is_zone_lost(zone) && damage.lost_nodes(zone) == 0;
+        merged.is_assessed_as_declared() && !merged.declared_instances(region).runs_only_in(is_intact)
     }
 
     fn limits(&self, load: Load) -> Vec<Limit> {

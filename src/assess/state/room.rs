@@ -116,6 +116,7 @@ fn takeover_shortages<'a>(
             None => {
                 workload.zones = Zones::Even;
                 workload.apart = false;
+                workload.is_held = false;
             }
         }
         running.push(warm.get(&(kind, item)).map_or(0, |pods| workload.pods.min(*pods)));

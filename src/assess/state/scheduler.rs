@@ -292,7 +292,7 @@ impl<'a> SchedulerCluster<'a> {
     /// The pods that go with the lost zones and nodes.
     fn lost_pods(&self, workload: &ScheduledWorkload<'_>) -> CountRange {
         let on_node = match workload.zones {
-            Zones::Pinned(_) => CountRange::new(0, 1),
+            Zones::Pinned(_) if workload.apart => CountRange::new(0, 1),
             _ if self.count == 0 && workload.profile.is_exclusive(PodDomain::Node) => CountRange::new(0, 1),
             _ if self.count == 0 => CountRange::new(0, workload.pods),
             _ if workload.apart => self.pods_on_node(workload),

@@ -309,6 +309,8 @@ fn survivors_source(workload: &ScheduledWorkload<'_>) -> &'static str {
         Zones::Any if profile.subset.is_some() || profile.common_domain().is_some() => {
             "its selectors and volumes decide where the pods run (X-K8-15)"
         }
+        Zones::Any if workload.component.id.kind == Kind::Member => "no rule requires different zones (X-K8-12)",
+        Zones::Pinned(_) if workload.component.id.kind == Kind::Member => "the zones of its instances",
         Zones::Any => "spread.zone is not hard (X-K8-12)",
         Zones::Bound => "no zone has more than its share of the instances (X-K8-12)",
         Zones::Pinned(_) => "each node is bound to its zone (X-RD-5)",

@@ -4,6 +4,7 @@ use super::model::{Count, Primaries, Quorum, Serving, Survival};
 use super::site::{DamagedRegion, Tally};
 use super::span::CountRange;
 use crate::assess::survival::node_pool::DatabaseNodes;
+use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::placement::{Node, majority};
 use crate::blueprint::raw::Replication;
 use crate::blueprint::{ItemRef, Postgres, PostgresRole, PostgresRuntime, Redis};
@@ -66,6 +67,11 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
     let Some(instances) = site.tally(Kind::Member, &cluster.name) else {
         return managed_postgres_state(site, name);
     };
+    let merged = site.blueprint.merged_cluster(cluster);
+    if region.is_primary() && merged.is_assessed_as_declared() {
+        // The scenarios know more than this count: the volumes, the Poolers and the place of the primary.
+        return Serving::placed_by_others(name);
+    }
 
     let mut store = Serving::new(
         name,
@@ -93,7 +99,7 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
     // A standby cluster accepts no writes, so no commit there waits for a synchronous standby.
     let is_standby_cluster = cluster.role(region) == Some(PostgresRole::Standby);
     if cluster.spec.replication.is_synchronous() && !is_standby_cluster {
-        check_synchronous_standbys(&mut store, cluster, instances);
+        check_synchronous_standbys(&mut store, merged, instances);
     }
 
     if let Some(routers) = site.tally(Kind::Router, &cluster.name) {
@@ -129,7 +135,8 @@ fn check_etcd(store: &mut Serving, cluster: &Postgres, members: Tally, etcd: Tal
 /// For example, a cluster has 3 instances and `synchronousNodes: 1`, so each commit is on at least 2 instances while a
 /// synchronous standby is connected. The loss of 1 leaves an instance with every commit. The loss of 2 may take the
 /// primary and its synchronous standby.
-fn check_synchronous_standbys(store: &mut Serving, cluster: &Postgres, instances: Tally) {
+fn check_synchronous_standbys(store: &mut Serving, merged: MergedCluster<'_>, instances: Tally) {
+    let cluster = merged.cluster;
     if cluster.spec.replication == Replication::SynchronousStrict {
         store.degrade_to(
             Survival::from_count(instances.running, 2),
@@ -140,7 +147,7 @@ fn check_synchronous_standbys(store: &mut Serving, cluster: &Postgres, instances
     let most_lost = instances.before - instances.running.least;
     let survivors_may_lack_commits = most_lost > u64::from(cluster.spec.synchronous_nodes);
     // Without `failoverQuorum`, CloudNativePG promotes the most advanced standby even if it lacks commits (F-CN-122).
-    let promotion_needs_every_commit = !cluster.uses_cnpg() || cluster.has_failover_quorum();
+    let promotion_needs_every_commit = !cluster.uses_cnpg() || merged.has_failover_quorum();
     if survivors_may_lack_commits && promotion_needs_every_commit {
         let because = match cluster.runtime() {
             PostgresRuntime::Cnpg => {

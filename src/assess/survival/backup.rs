@@ -4,7 +4,11 @@ use super::{LostRegions, control_plane};
 use crate::assess::constants::PROVIDER_BACKUP_AGE;
 use crate::assess::requirement::RecoveryResource::{Backup, Secrets, Volume};
 use crate::assess::requirement::Requirement;
+use crate::blueprint::cloudnative::{ENDLESS_RETENTION, read_operator_schedule};
+use crate::blueprint::cron::schedule_gap;
+use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::names::stanza;
+use crate::blueprint::observed_instances::FailingPart;
 use crate::blueprint::postgres_settings::{Archiver, parameter_path, parameter_value, parse_archiver, parse_bool};
 use crate::blueprint::raw::{AppendFsync, DestinationKind, Reference, SourceContent, StorePlatform};
 use crate::blueprint::units::Duration;
@@ -92,6 +96,58 @@ pub(crate) fn provider_backup(blueprint: &Blueprint, store: &ManagedStore<'_>) -
     }
 }
 
+/// The field of the `kubernetes` block that keeps the ScheduledBackup from ever running.
+pub(crate) fn stopped_schedule(merged: MergedCluster<'_>) -> Option<Path> {
+    let spec = &merged.block.scheduled_backup.spec;
+    if spec.field("suspend") == true {
+        return Some(merged.block_field("scheduledBackup.spec.suspend"));
+    }
+    let time = read_operator_schedule(spec.field("schedule").as_str()?)?;
+    (schedule_gap(time.as_str()) == Ok(None)).then(|| merged.block_field("scheduledBackup.spec.schedule"))
+}
+
+/// The reason in the `kubernetes` block why the archive cannot be restored.
+fn unusable_archive(merged: MergedCluster<'_>) -> Option<Requirement> {
+    let reason = |why: &str| format!("the archive of {} cannot be used: {why}", merged.cluster.name);
+    if merged.annotation_text("cnpg.io/skipWalArchiving") == "enabled" {
+        let at = merged.block_field("metadata.annotations");
+        let fix = format!("remove `cnpg.io/skipWalArchiving` from `{at}`, and take a new backup");
+        return Some(Backup.lost(&at, reason("archiving is switched off"), fix));
+    }
+    if merged.is_failing(FailingPart::Archive) {
+        let at = merged.block_field("observed.failing");
+        let fix = format!("repair the fault that the Cluster's conditions name, and remove `archive` from `{at}`");
+        return Some(Backup.lost(&at, reason("its status showed that archiving or backups fail"), fix));
+    }
+
+    let has_base_backup = merged.block.observed.iter().any(|observed| observed.has_base_backup);
+    let at = stopped_schedule(merged).filter(|_| !has_base_backup)?;
+    Some(Backup.lost(
+        &at,
+        reason("its schedule never runs, and no base backup was found"),
+        format!("remove `{at}`"),
+    ))
+}
+
+/// An existing Cluster may have backups that hagen does not render, or that the sources did not show.
+fn unseen_backup(merged: MergedCluster<'_>, at: &Path) -> Requirement {
+    let name = &merged.cluster.name;
+    let others = merged.block_field("observed.backups");
+    let mut found = merged.block.observed.iter().flat_map(|observed| &observed.backups);
+    let reason = match found.next() {
+        Some((backup, spec)) => {
+            let why = spec.unusable.as_deref().unwrap_or("it does not survive this failure");
+            format!("the backup `{backup}` of {name} cannot be used: {why}")
+        }
+        None => format!("no backup of {name} was found"),
+    };
+    Backup.lost(
+        at,
+        reason,
+        format!("set a schedule and a destination in `{at}`, or list a usable backup under `{others}`"),
+    )
+}
+
 /// Whether backups of a database are made.
 pub(crate) fn postgres_backup(blueprint: &Blueprint, cluster: &Postgres) -> Requirement {
     let at = path!["postgres", cluster.name, "backup"];
@@ -102,10 +158,17 @@ pub(crate) fn postgres_backup(blueprint: &Blueprint, cluster: &Postgres) -> Requ
         };
     }
     let broken = |name, why: String| Backup.lost(&parameter_path(cluster, name), why, format!("leave `{name}` out"));
+    let merged = blueprint.merged_cluster(cluster);
     if !cluster.is_self_hosted() {
         Backup.assumed(&at, "the operator takes backups")
+    } else if cluster.spec.backup.is_none() && merged.is_existing() {
+        unseen_backup(merged, &at)
     } else if cluster.spec.backup.is_none() {
         missing_backup(&at)
+    } else if let Some(need) = unusable_archive(merged) {
+        need
+    } else if let Some(field) = stopped_schedule(merged) {
+        Backup.assumed(&field, "a restore can replay all WAL since an old base backup")
     } else if let Some((name, _)) = disabled_archiving(cluster) {
         broken(
             name,
@@ -161,6 +224,7 @@ pub(crate) fn retention_requirement(
 ) -> Requirement {
     let expired = |why: String, least: Duration| Backup.lost(at, why, format!("set `{at}` to more than {least:#}"));
     match (kept, blueprint.spec.operations.notice_corruption) {
+        (Some(kept), _) if kept == ENDLESS_RETENTION => Backup.met(at, "backups never expire"),
         (Some(kept), Some(notice)) if expires_unnoticed(kept, notice) => expired(
             format!("the last good backup expires after {kept:#}, and damage may go unnoticed for {notice:#}"),
             notice,

@@ -63,6 +63,8 @@ pub(crate) fn declared_recovery(lost: LostRegions<'_>, name: &str, store: &Decla
     let search = CopySearch {
         blueprint: lost.blueprint,
         name,
+        at: path!["stores", name],
+        item: store.item(name),
         store,
         fault,
         lost_zones: &[],
@@ -81,6 +83,10 @@ pub(crate) fn declared_recovery(lost: LostRegions<'_>, name: &str, store: &Decla
 pub(crate) struct CopySearch<'a> {
     pub blueprint: &'a Blueprint,
     pub name: &'a str,
+    /// The field that contains `backups` and `standbys`.
+    pub at: Path,
+    /// The reference whose constants apply.
+    pub item: String,
     pub store: &'a DeclaredStore,
     pub fault: VolumeFault<'a>,
     /// The zones in which the fault strikes. Empty if they are unknown.
@@ -135,7 +141,7 @@ impl CopySearch<'_> {
 
     fn missing_backup(&self, backup: &str) -> Requirement {
         let name = self.name;
-        let at = path!["stores", self.name, "backups"];
+        let at = self.at.key("backups");
         let reason = if self.store.no_other_backups {
             format!("{name} has no {backup}")
         } else {
@@ -149,7 +155,7 @@ impl CopySearch<'_> {
     }
 
     fn constant_term(&self, constant: Constant) -> Term {
-        constant.to_term(self.blueprint, &self.store.item(self.name))
+        constant.to_term(self.blueprint, &self.item)
     }
 
     fn best_standby(&self) -> Option<StoreCopy> {
@@ -163,7 +169,7 @@ impl CopySearch<'_> {
 
     fn standby_copy(&self, region: &str, standby: &StoreStandby) -> StoreCopy {
         let name = self.name;
-        let at = path!["stores", self.name, "standbys", region];
+        let at = self.at.key("standbys").key(region);
         let is_aurora = self.store.run_by == Some(RunBy::Aurora);
         let lag = self.constant_term(if is_aurora {
             constant::AURORA_REGION_LAG
@@ -180,7 +186,7 @@ impl CopySearch<'_> {
     }
 
     fn backup_copy(&self, name: &str, backup: &DeclaredBackup) -> StoreCopy {
-        let at = path!["stores", self.name, "backups", name];
+        let at = self.at.key("backups").key(name);
         let is_home = backup
             .region
             .as_ref()
@@ -222,7 +228,7 @@ impl CopySearch<'_> {
     ///
     /// Defects that rule out the backup for every fault come first, so that a safe location cannot hide them. After
     /// that, the retention decides for corruption, and the location or isolation decides for the other faults.
-    fn backup_requirement(&self, subject: &str, path: &Path, backup: &DeclaredBackup) -> Requirement {
+    pub(super) fn backup_requirement(&self, subject: &str, path: &Path, backup: &DeclaredBackup) -> Requirement {
         if let Some(why) = &backup.unusable {
             let fix = format!("repair it, and remove `{path}.unusable`");
             return Backup.lost(&path.key("unusable"), format!("{subject} cannot be used: {why}"), fix);

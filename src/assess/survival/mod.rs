@@ -5,6 +5,7 @@ pub(crate) mod backup;
 pub(crate) mod control_plane;
 pub(crate) mod declared;
 pub(crate) mod dependencies;
+pub(crate) mod existing_backups;
 pub(crate) mod images;
 pub(crate) mod ingress;
 pub(crate) mod load;

@@ -2,9 +2,10 @@
 
 use crate::assess::requirement::RecoveryResource::{Capacity, Placement};
 use crate::assess::requirement::Requirement;
-use crate::blueprint::cluster_spec::CnpgBlock;
+use crate::blueprint::cluster_spec::{CnpgBlock, KeptGroup};
 use crate::blueprint::{Blueprint, Postgres, Region};
 use crate::document::Path;
+use crate::kubernetes::node_selection::REQUIRED;
 use crate::path;
 
 pub(crate) struct DatabaseNodes<'a> {
@@ -16,7 +17,9 @@ impl<'a> DatabaseNodes<'a> {
     /// `None` if the members may run on any node.
     pub(crate) fn new(blueprint: &'a Blueprint, cluster: &Postgres) -> Option<Self> {
         let block = blueprint.extensions().cnpg_block(&cluster.name)?;
-        let is_narrowed = !block.spec.affinity.node_selector.is_empty() || !block.eligible_nodes.is_empty();
+        let is_narrowed = block.node_selector().next().is_some()
+            || block.spec.at("affinity.nodeAffinity")[REQUIRED].is_object()
+            || !block.eligible_nodes.is_empty();
         is_narrowed.then(|| Self {
             block,
             item: path!["postgres", &cluster.name],
@@ -35,6 +38,10 @@ impl<'a> DatabaseNodes<'a> {
     pub(crate) fn after_loss(&self, region: &Region, lost_zones: &[&str], lost_nodes: usize) -> Requirement {
         let at = self.item.key("kubernetes").key("eligibleNodes");
         let Some(mut counted) = self.block.counted_nodes(region) else {
+            // The Cluster's own rules already run on these nodes. hagen's rules may not fit them.
+            if self.block.keeps(KeptGroup::Pods) {
+                return self.assumed_room();
+            }
             let reason = format!(
                 "it is unknown which nodes of {} the instances of {} may use",
                 region.name, self.item

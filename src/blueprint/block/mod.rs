@@ -86,7 +86,8 @@ pub(crate) enum KeptPart {
     /// hagen renders no NetworkPolicy for the pods, and the Service prefers no zone. It needs
     /// `platform.sharedNamespace`.
     Network,
-    /// A dependency on a service or on an entry of `stores` sets no variables, unless the service asks for them.
+    /// A dependency on a service, on an entry of `stores` or on a CloudNativePG Cluster with `instance.id` sets no
+    /// variables, unless the service asks for them.
     Variables,
     /// The block may name the main container and the Service, set their `app.kubernetes.io` labels, and set the
     /// Service's selector.

@@ -102,14 +102,25 @@ impl Claims {
     }
 
     pub(crate) fn add_backups(&mut self, blueprint: &Blueprint, set: &BackupSet<'_>) {
+        // A cluster's own `backup.path` replaces the path of the destination.
+        let cluster = blueprint
+            .postgres(set.name)
+            .filter(|_| set.method == backup_sets::Method::Barman);
+        let own_path = cluster.and_then(|cluster| blueprint.merged_cluster(cluster).archive.path.as_deref());
         for directory in &set.directories {
-            let at = path!["backup", directory.destination];
             let base = blueprint
                 .spec
                 .backup
                 .get(directory.destination)
                 .and_then(|destination| destination.path.as_ref());
-            let base = base.map_or("", |path| path.as_str()).trim_end_matches('/');
+            let (at, base) = match own_path {
+                Some(own) => (set.origin.clone(), own),
+                None => (
+                    path!["backup", directory.destination],
+                    base.map_or("", |path| path.as_str()),
+                ),
+            };
+            let base = base.trim_end_matches('/');
             let claim = Claim::new(
                 &directory.path,
                 at,

@@ -82,6 +82,7 @@ pub struct Destination {
     #[schemars(extend("examples" = ["mybackups"]))]
     pub account: Option<String>,
     /// The provider's region of the destination. With `directory`: the region or site whose loss destroys it.
+    /// `s3` needs it, unless only CloudNativePG clusters with their own `backup.path` use an existing bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"))]
     #[schemars(extend("examples" = ["us-east-1"]))]

@@ -16,6 +16,7 @@ use crate::blueprint::units::Duration;
 pub struct Instance {
     /// The identifier in the provider's commands and metrics. Default: `SYSTEM-NAME`.
     /// A replica in another region has the identifier `ID-REGION`.
+    /// With CloudNativePG it is the name of the Cluster in every region, and the default is `postgres-NAME`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop-main"]))]
     pub id: Option<Name>,

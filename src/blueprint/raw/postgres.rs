@@ -41,7 +41,7 @@ pub struct Postgres {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["pg-ro.internal.example.com"]))]
     pub reader_endpoint: Option<Host>,
-    /// The datastore's identifier and class at its provider.
+    /// The datastore's identifier and class at its provider, or the name of its CloudNativePG Cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instance: Option<super::Instance>,
     /// The point-in-time recovery window of the provider's own backups. Default with `instance.class`: 7d.

@@ -159,8 +159,8 @@ text!(
         $", "maxLength": 253, "examples": ["shop"]}
 );
 text!(
-    /// A PostgreSQL identifier that needs no quotes.
-    SqlName, {"type": "string", "pattern": "^[a-z_][a-z0-9_]*$", "maxLength": 63, "examples": ["agentic_platform"]}
+    /// A PostgreSQL identifier in lower case. Only CloudNativePG takes one with a hyphen.
+    SqlName, {"type": "string", "pattern": "^[a-z_][-a-z0-9_]*$", "maxLength": 63, "examples": ["agentic_platform"]}
 );
 text!(
     /// The name of a PostgreSQL parameter.

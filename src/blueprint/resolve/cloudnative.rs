@@ -4,6 +4,7 @@
 
 use super::Resolver;
 use crate::blueprint::cloudnative::{self, PASSWORD, PORT};
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::{NeedTarget, Postgres, PostgresRuntime, Service, raw};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Path;
@@ -28,9 +29,14 @@ impl Resolver<'_> {
         for cluster in clusters {
             let at = path!["postgres", &cluster.name];
             match cluster.runtime() {
-                PostgresRuntime::Patroni | PostgresRuntime::External => self.check_cnpg_only_fields(&at, &cluster.spec),
+                PostgresRuntime::Patroni | PostgresRuntime::External => {
+                    self.check_cnpg_only_fields(&at, cluster);
+                    self.check_unquoted_names(&at, &cluster.spec);
+                }
                 PostgresRuntime::Cnpg => {
+                    self.fill_kept_facts(&at, cluster);
                     self.check_cnpg_cluster(&at, cluster);
+                    self.check_existing_cluster(&at, cluster);
                     self.check_cnpg_ignored(&at, &cluster.spec);
                     self.check_cnpg_ignored_backup(&at.key("backup"), &cluster.spec);
                     self.check_pool_endpoints(&at, cluster, services);
@@ -40,7 +46,9 @@ impl Resolver<'_> {
         }
     }
 
-    fn check_cnpg_only_fields(&mut self, at: &Path, spec: &raw::Postgres) {
+    fn check_cnpg_only_fields(&mut self, at: &Path, cluster: &Postgres) {
+        let spec = &cluster.spec;
+        let archive = self.extensions.merged_cluster(cluster).archive;
         let backup = spec.backup.as_ref();
         let fields = [
             (
@@ -60,6 +68,8 @@ impl Resolver<'_> {
                 "restoreUntil",
                 backup.is_some_and(|settings| settings.restore_until.is_some()),
             ),
+            ("backup", "path", archive.path.is_some()),
+            ("backup", "serverNames", !archive.server_names.is_empty()),
         ];
         for (section, field, _) in fields.into_iter().filter(|(.., is_written)| *is_written) {
             let title = format!("`{field}` needs `manager: cloudnative-pg` with `storage`");
@@ -69,6 +79,29 @@ impl Resolver<'_> {
                     .rests_on(at.key("manager"))
                     .rests_on(at.key("storage"))
                     .fix("leave it out"),
+            );
+        }
+    }
+
+    /// Only the files for CloudNativePG quote these names in SQL.
+    fn check_unquoted_names(&mut self, at: &Path, spec: &raw::Postgres) {
+        let mut names = vec![(at.key("database"), &spec.database), (at.key("user"), &spec.user)];
+        for (name, check) in spec.backup.iter().flat_map(|backup| &backup.checks) {
+            names.push((
+                at.key("backup").key("checks").key(name).key("database"),
+                &check.database,
+            ));
+        }
+        for (field, name) in names {
+            let Some(name) = name.as_ref().filter(|name| name.as_str().contains('-')) else {
+                continue;
+            };
+            let title = "a name with a hyphen needs `manager: cloudnative-pg` with `storage`";
+            self.problems.push(
+                Diagnostic::error("BP400", Place::Value(field), title)
+                    .rests_on(at.key("manager"))
+                    .rests_on(at.key("storage"))
+                    .fix(format!("use `{}`", name.as_str().replace('-', "_"))),
             );
         }
     }
@@ -239,8 +272,10 @@ impl Resolver<'_> {
     /// Leaves in the resolved cluster only what the operator does.
     fn apply_cnpg_defaults(&mut self, at: &Path, cluster: &mut Postgres) {
         let object = cluster.object();
+        let keeps_pods = self.extensions.merged_cluster(cluster).keeps(KeptGroup::Pods);
         let spec = &mut cluster.spec;
         if spec.image.is_none()
+            && !keeps_pods
             && let Some(image) = cloudnative::default_image(spec.version)
         {
             self.record_derived(

@@ -666,6 +666,7 @@ impl Resolver<'_> {
             let at = path!["backup", name];
             let bucket = ("bucket", destination.bucket.is_none(), "my-backups");
             let missing: &[(&str, bool, &str)] = match destination.kind {
+                raw::DestinationKind::S3 if self.serves_only_existing_archives(name.as_str(), destination) => &[bucket],
                 raw::DestinationKind::S3 => &[bucket, ("region", destination.region.is_none(), "us-east-1")],
                 raw::DestinationKind::Gcs => &[bucket],
                 raw::DestinationKind::AzureBlob => &[

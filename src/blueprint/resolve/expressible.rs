@@ -122,6 +122,8 @@ impl Resolver<'_> {
         let needed = service
             .needs
             .iter()
+            // An existing Cluster often has the name of its application, and its clients get no variables.
+            .filter(|need| service.gets_variables(need) || !service.existing_clusters.contains(&need.reference))
             .map(|need| (need.reference.as_str(), at.key(&need.reference)));
         let fallbacks = service.needs.iter().filter_map(|need| {
             Some((

@@ -7,6 +7,7 @@ use crate::blueprint::vendor::{self, DAY, Days, ManagedStore, StoreSpec, Vendor}
 use crate::blueprint::{Region, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
+use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 
 impl Resolver<'_> {
@@ -84,7 +85,7 @@ impl Resolver<'_> {
             let written = [
                 ("endpoint", own.endpoint.is_some() && is_self_hosted, fix),
                 ("readerEndpoint", own.reader_endpoint.is_some() && is_self_hosted, fix),
-                ("instance", own.instance.is_some(), fix),
+                ("instance", own.instance.is_some() && !own.uses_cnpg(), fix),
                 (
                     "pointInTime",
                     own.point_in_time.is_some(),
@@ -93,6 +94,16 @@ impl Resolver<'_> {
             ];
             for (field, _, fix) in written.into_iter().filter(|(_, is_written, _)| *is_written) {
                 self.reject_managed_field(at.key(field), at.key("manager"), title(field), (WHY, fix));
+            }
+
+            let instance = serde_json::json!(own.instance.as_ref().filter(|_| own.uses_cnpg()));
+            for (field, _) in instance.entries().filter(|(field, _)| *field != "id") {
+                self.reject_managed_field(
+                    at.key("instance").key(field),
+                    at.key("manager"),
+                    title(field),
+                    (WHY, fix),
+                );
             }
         }
         for (name, own) in spec.redis.iter().filter(|(_, own)| Vendor::for_redis(own).is_none()) {

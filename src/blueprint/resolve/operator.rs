@@ -2,6 +2,8 @@
 
 use super::Resolver;
 use crate::blueprint::cloudnative::{self, PASSWORD, REPLICATION};
+use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::units::Bytes;
 use crate::blueprint::{Postgres, parameters, raw};
 use crate::diagnostics::{Diagnostic, Place};
@@ -9,6 +11,8 @@ use crate::document::Path;
 use crate::knowledge::date;
 use crate::knowledge::image::ImageName;
 use crate::knowledge::quantities;
+use crate::kubernetes::cloudnative_defaults::spec_defaults;
+use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 
 /// The parameters that only the operator sets.
@@ -53,16 +57,58 @@ fn find_parameter<'a>(spec: &'a raw::Postgres, name: &str) -> Option<&'a str> {
         .map(|(_, value)| value.0.trim())
 }
 
+/// The memory request with which the operator compares `shared_buffers`, and the field that sets it.
+fn buffer_memory(merged: MergedCluster<'_>) -> Option<(Bytes, &'static str)> {
+    let resources = merged.block.spec.field("resources");
+    let mut amounts = resources["requests"].entries().chain(resources["limits"].entries());
+    // The buffers may lie in huge pages instead.
+    if amounts.any(|(resource, _)| resource.starts_with("hugepages-")) {
+        return None;
+    }
+    if let Some(nanobytes) = quantities::kubernetes_quantity(&resources.at("requests.memory").literal()) {
+        let bytes = u64::try_from(nanobytes / 1_000_000_000)
+            .ok()
+            .filter(|bytes| *bytes > 0)?;
+        return Some((Bytes::new(bytes), "kubernetes.spec.resources.requests.memory"));
+    }
+
+    let written = merged.cluster.spec.resources.as_ref().map(|resources| resources.memory);
+    let default = (!merged.keeps(KeptGroup::Pods)).then_some(cloudnative::MEMORY);
+    Some((written.or(default)?, "resources.memory"))
+}
+
+fn shared_buffers_error(merged: MergedCluster<'_>, value: &str) -> Option<(String, String)> {
+    let size = |unit| quantities::postgres_size(value, unit).and_then(Result::ok);
+    let operator_size = size(1 << 20);
+    let exceeded = buffer_memory(merged).filter(|(memory, _)| operator_size > Some(memory.get()));
+    if value.parse::<u64>().is_ok() && (exceeded.is_some() || !merged.keeps(KeptGroup::Settings)) {
+        return Some((
+            "the operator reads a bare number as megabytes, and PostgreSQL as blocks of 8 kB".to_owned(),
+            format!("use `{}`", Bytes::new(size(8192)?).postgres()),
+        ));
+    }
+
+    let (memory, field) = exceeded?;
+    let quarter = Bytes::new((memory.mebibytes() / 4) << 20);
+    Some((
+        format!("an instance requests only {memory} of memory"),
+        format!("use `{}`, or raise `{field}`", quarter.postgres()),
+    ))
+}
+
 /// The reason and fix if the operator rejects a parameter.
-fn parameter_error(spec: &raw::Postgres, name: &str, value: &str) -> Option<(String, String)> {
+fn parameter_error(merged: MergedCluster<'_>, name: &str, value: &str) -> Option<(String, String)> {
+    let spec = &merged.cluster.spec;
     let size = |text: &str, unit| quantities::postgres_size(text, unit).and_then(Result::ok);
     let wal = |name, default| size(find_parameter(spec, name).unwrap_or(default), 1 << 20);
-    let memory = spec
-        .resources
-        .as_ref()
-        .map_or(cloudnative::MEMORY, |resources| resources.memory);
+    let is_operator_value = spec_defaults("Cluster")["postgresql"]["parameters"][name] == value;
+    let skips_archive = merged.block.metadata.field("annotations")["cnpg.io/skipWalArchiving"] == "enabled";
+    let needs_wal = !skips_archive || spec.member_count() > 1 || spec.cross_region.is_some();
     let reject = |why: &str, fix: &str| Some((why.to_owned(), fix.to_owned()));
     match name {
+        _ if is_operator_value => None,
+        "archive_mode" if value == "off" && skips_archive => None,
+        "wal_level" if value == "minimal" && !needs_wal && find_parameter(spec, "max_wal_senders") == Some("0") => None,
         _ if RESERVED.split(' ').any(|own| own == name) => {
             reject("the operator sets this parameter itself", "leave it out")
         }
@@ -85,17 +131,7 @@ fn parameter_error(spec: &raw::Postgres, name: &str, value: &str) -> Option<(Str
         "wal_level" if !matches!(value, "replica" | "logical") => {
             reject("standbys and the archive need `replica` or `logical`", "use `replica`")
         }
-        "shared_buffers" if value.parse::<u64>().is_ok() => Some((
-            "the operator reads a bare number as megabytes, and PostgreSQL as blocks of 8 kB".to_owned(),
-            format!("use `{}`", Bytes::new(size(value, 8192)?).postgres()),
-        )),
-        "shared_buffers" if size(value, 8192)? > memory.get() => Some((
-            format!("an instance requests only {memory} of memory"),
-            format!(
-                "use `{}`, or raise `resources.memory`",
-                Bytes::new((memory.mebibytes() / 4) << 20).postgres()
-            ),
-        )),
+        "shared_buffers" => shared_buffers_error(merged, value),
         "min_wal_size" | "max_wal_size" if wal("min_wal_size", "80MB")? >= wal("max_wal_size", "1GB")? => {
             let is_second = name == "max_wal_size" && find_parameter(spec, "min_wal_size").is_some();
             let why = "`min_wal_size` (default 80MB) must be below `max_wal_size` (default 1GB)";
@@ -156,10 +192,12 @@ impl Resolver<'_> {
                 ),
             );
         }
-        self.check_cnpg_image(at, spec);
-        self.check_cnpg_parameters(at, spec);
+        let merged = self.extensions.merged_cluster(cluster);
+        self.check_cnpg_image(at, merged);
+        self.check_cnpg_parameters(at, merged);
         self.check_cnpg_standbys(at, cluster);
-        self.check_cnpg_names(at, cluster);
+        self.check_cnpg_sql_names(at, merged);
+        self.check_cnpg_object_names(at, cluster);
         self.check_cnpg_logins(at, spec);
         self.check_cnpg_secrets(at, cluster);
         self.check_cnpg_archive(&at.key("backup"), spec);
@@ -171,7 +209,8 @@ impl Resolver<'_> {
     }
 
     /// The operator takes the version of PostgreSQL from the start of the image's tag.
-    fn check_cnpg_image(&mut self, at: &Path, spec: &raw::Postgres) {
+    fn check_cnpg_image(&mut self, at: &Path, merged: MergedCluster<'_>) {
+        let spec = &merged.cluster.spec;
         let Some(image) = &spec.image else {
             if cloudnative::default_image(spec.version).is_none() && !self.is_dropped(&at.key("image")) {
                 let title = format!("hagen knows no CloudNativePG image of PostgreSQL {}", spec.version);
@@ -190,6 +229,8 @@ impl Resolver<'_> {
             .next()
             .and_then(|digits| digits.parse::<u32>().ok());
         let place = Place::Value(at.key("image"));
+        // Without `image`, such a Cluster would get the operator's default instead of hagen's.
+        let keeps_pods = merged.keeps(KeptGroup::Pods);
         if major != Some(spec.version) {
             let title = format!(
                 "the tag `{tag}` does not start with the version of PostgreSQL, {}",
@@ -199,11 +240,16 @@ impl Resolver<'_> {
                 Diagnostic::error("BP407", place, title)
                     .rests_on(at.key("version"))
                     .because("the operator reads the version from the tag, and upgrades the data when it rises")
-                    .fix("leave `image` out, or make the tag and `version` agree"),
+                    .fix(if keeps_pods {
+                        "make the tag and `version` agree"
+                    } else {
+                        "leave `image` out, or make the tag and `version` agree"
+                    }),
             );
-        } else if ["patroni", "spilo"]
-            .iter()
-            .any(|word| repository.rsplit('/').next().is_some_and(|name| name.contains(word)))
+        } else if !keeps_pods
+            && ["patroni", "spilo"]
+                .iter()
+                .any(|word| repository.rsplit('/').next().is_some_and(|name| name.contains(word)))
         {
             self.problems.push(
                 Diagnostic::warning("BP407", place, "this looks like an image for Patroni")
@@ -213,14 +259,16 @@ impl Resolver<'_> {
         }
     }
 
-    fn check_cnpg_parameters(&mut self, at: &Path, spec: &raw::Postgres) {
+    fn check_cnpg_parameters(&mut self, at: &Path, merged: MergedCluster<'_>) {
+        let spec = &merged.cluster.spec;
         for (name, value) in &spec.parameters {
             let place = Place::Value(at.key("parameters").key(name));
-            if let Some((why, fix)) = parameter_error(spec, name.as_str(), value.0.trim()) {
+            if let Some((why, fix)) = parameter_error(merged, name.as_str(), value.0.trim()) {
                 let title = format!("CloudNativePG refuses `{name}: {}`", value.0.escape_debug());
                 let problem = Diagnostic::error("BP408", place, title).because(format!("{why} (F-CN-124)"));
                 self.problems.push(
                     problem
+                        .rests_on(at.key("kubernetes"))
                         .rests_on(at.key("resources"))
                         .rests_on(at.key("parameters"))
                         .fix(fix),
@@ -251,7 +299,9 @@ impl Resolver<'_> {
             .min()
             .filter(|zones| *zones > 1)
             .map_or(0, |zones| (members as usize).div_ceil(zones));
-        if waits && nodes >= members {
+        let merged = self.extensions.merged_cluster(cluster);
+        // `admission` reports the block's own number, at its line.
+        if waits && nodes >= members && !merged.keeps_replication() {
             let (field, fix) = match members {
                 1 => (
                     "replication",
@@ -272,7 +322,12 @@ impl Resolver<'_> {
                     .because("the operator refuses such a Cluster (F-CN-124)")
                     .fix(fix),
             );
-        } else if waits && cluster.has_failover_quorum() && share > nodes as usize {
+        } else if waits && merged.has_failover_quorum() && share > nodes as usize {
+            let field = if merged.keeps_replication() {
+                "kubernetes.spec.postgresql.synchronous.number"
+            } else {
+                "synchronousNodes"
+            };
             self.problems.push(
                 Diagnostic::warning(
                     "BP410",
@@ -285,12 +340,10 @@ impl Resolver<'_> {
                      standbys that confirmed a commit. The operator then waits rather than lose that commit \
                      (F-CN-122)"
                 ))
-                .fix(format!(
-                    "set `synchronousNodes: {share}`, or use no more instances than zones"
-                )),
+                .fix(format!("set `{field}: {share}`, or use no more instances than zones")),
             );
         }
-        self.check_cnpg_sizes(at, spec);
+        self.check_cnpg_sizes(at, merged);
         if members == 1
             && spec
                 .backup
@@ -308,11 +361,13 @@ impl Resolver<'_> {
     }
 
     /// Finds sizes below what PostgreSQL uses by default.
-    fn check_cnpg_sizes(&mut self, at: &Path, spec: &raw::Postgres) {
+    fn check_cnpg_sizes(&mut self, at: &Path, merged: MergedCluster<'_>) {
+        let spec = &merged.cluster.spec;
         let is_default = |name: &str| !spec.parameters.contains_key(name);
         let volume = spec
             .storage
             .as_ref()
+            .filter(|_| merged.block.spec.field("walStorage").is_null())
             .filter(|settings| settings.size.mebibytes() < 1024 && is_default("max_wal_size"));
         let memory = spec
             .resources
@@ -342,7 +397,8 @@ impl Resolver<'_> {
         }
     }
 
-    fn check_cnpg_names(&mut self, at: &Path, cluster: &Postgres) {
+    fn check_cnpg_sql_names(&mut self, at: &Path, merged: MergedCluster<'_>) {
+        let cluster = merged.cluster;
         let user = cluster.user.as_str();
         let database = cluster.database.as_str();
         let is_taken = [
@@ -366,7 +422,17 @@ impl Resolver<'_> {
             ),
         ];
         for (field, name, _, is_written) in fields.into_iter().filter(|(_, _, is_taken, _)| *is_taken) {
-            let place = if is_written {
+            // An existing Cluster may have a name that only hagen's additions would need.
+            let is_usable = match name {
+                "postgres" => true,
+                "pgbouncer" => !cluster.has_pool(),
+                REPLICATION => cluster.spec.cross_region.is_none(),
+                _ => false,
+            };
+            if is_usable && merged.keeps(KeptGroup::Settings) {
+                continue;
+            }
+            let place = if is_written || merged.keeps(KeptGroup::Settings) {
                 at.key(field)
             } else {
                 path!["metadata", "name"]
@@ -374,11 +440,16 @@ impl Resolver<'_> {
             let title = format!("PostgreSQL, PgBouncer or the operator reserves the name `{name}`");
             self.reject_value("BP411", place, title, &format!("set another `{field}` under `{at}`"));
         }
-        let object = cluster.object();
+    }
+
+    /// Compares the names that hagen derives. `admission` compares the objects of a Cluster with `instance.id`.
+    fn check_cnpg_object_names(&mut self, at: &Path, cluster: &Postgres) {
+        let object = cluster.file_stem();
         let is_part = |name: &str| {
             let suffix = name
                 .strip_prefix(object.as_str())
-                .and_then(|rest| rest.strip_prefix('-'));
+                .and_then(|rest| rest.strip_prefix('-'))
+                .filter(|_| cluster.spec.cluster_id().is_none());
             suffix.is_some_and(|suffix| OBJECT_SUFFIXES.contains(&suffix) || suffix.parse::<u32>().is_ok())
         };
         let spec = self.spec;
@@ -388,12 +459,13 @@ impl Resolver<'_> {
         let others = spec
             .postgres
             .iter()
+            .filter(|(_, other)| other.cluster_id().is_none())
             .filter(|(name, other)| other.is_self_hosted() && is_part(&format!("postgres-{name}")));
         for place in services
             .map(|(name, _)| path!["services", name])
             .chain(others.map(|(name, _)| path!["postgres", name]))
         {
-            let title = format!("objects of `{place}` and `{at}` would have the same name");
+            let title = format!("objects or files of `{place}` and `{at}` would have the same name");
             self.problems
                 .push(Diagnostic::error("BP411", Place::Key(place), title).fix("rename one of them"));
         }
@@ -433,10 +505,13 @@ impl Resolver<'_> {
     fn check_cnpg_secrets(&mut self, at: &Path, cluster: &Postgres) {
         let spec = &cluster.spec;
         let logins = at.key("credentials");
+        // Some existing Clusters give their application the superuser's Secret.
+        let is_kept = self.extensions.merged_cluster(cluster).keeps(KeptGroup::Settings);
+        let application = spec.credentials.application.as_ref().map(|login| &login.secret);
         let written = [
             (
                 logins.key("application"),
-                spec.credentials.application.as_ref().map(|login| &login.secret),
+                application.filter(|secret| !(is_kept && secret.as_str().ends_with("-superuser"))),
             ),
             (
                 logins.key("replication"),

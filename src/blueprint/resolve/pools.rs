@@ -2,9 +2,10 @@
 
 use super::Resolver;
 use crate::blueprint::budget::{Budget, RESERVED};
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::Pool;
 use crate::blueprint::{Postgres, PostgresRuntime, Service};
-use crate::diagnostics::{Diagnostic, Place};
+use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::path;
 
 /// hagen derives no smaller pool; the user must choose that explicitly.
@@ -64,8 +65,11 @@ impl Resolver<'_> {
                 .keys()
                 .any(|name| name.as_str() == "max_connections");
             let place = at.key("parameters").key("max_connections");
-            let mut problem = Diagnostic::error(
+            // An existing Cluster already runs with these clients, unless hagen adds a pool.
+            let is_existing = pools == 0 && self.extensions.merged_cluster(cluster).keeps(KeptGroup::Settings);
+            let mut problem = Diagnostic::new(
                 "BP190",
+                if is_existing { Level::Warning } else { Level::Error },
                 if pools > 0 {
                     Place::Key(at.key("pool"))
                 } else {

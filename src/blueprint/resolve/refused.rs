@@ -160,6 +160,9 @@ impl Resolver<'_> {
             .iter()
             .filter(|(_, s)| s.platform == raw::ServicePlatform::Kubernetes);
         wanted.extend(services.map(|(name, _)| (name.to_string(), path!["services", name])));
+        for cluster in postgres.iter().filter(|cluster| cluster.spec.cluster_id().is_some()) {
+            wanted.push((cluster.object(), path!["postgres", &cluster.name, "instance", "id"]));
+        }
         for (object, at) in wanted {
             // `taken` also has each store's own name, which is not a conflict. See also `BP114`.
             let Some((other, shown)) = taken.get(&object).filter(|(other, _)| *other != at) else {

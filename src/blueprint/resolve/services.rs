@@ -126,7 +126,14 @@ impl Resolver<'_> {
             is_scraped: self.resolve_scraping(name, spec),
             block: None,
             cold_regions: Vec::new(),
+            existing_clusters: self.existing_clusters(),
         }
+    }
+
+    fn existing_clusters(&self) -> Vec<String> {
+        let clusters = self.spec.postgres.iter();
+        let existing = clusters.filter(|(_, cluster)| cluster.cluster_id().is_some());
+        existing.map(|(name, _)| format!("postgres.{name}")).collect()
     }
 
     fn resolve_needs(&mut self, at: &Path, spec: &raw::Service) -> Vec<Need> {

@@ -222,6 +222,12 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
             Fix::Rule("use lower-case letters, digits and `-`, at most 40 characters, beginning with a letter"),
         );
     }
+    if pattern.ends_with("[-A-Za-z0-9_.]{0,199}$") {
+        return owned(
+            "it must be the name of one directory in the archive",
+            Fix::Rule("use letters, digits, `-`, `_` and `.`, beginning with a letter or digit"),
+        );
+    }
     if pattern.starts_with("^[A-Z_][A-Z0-9_]") {
         return owned(
             "it must be the name of an environment variable",

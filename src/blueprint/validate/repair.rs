@@ -46,6 +46,10 @@ impl Repair {
         let outer = schema;
         let schema = follow(schema);
         let get = |key: &str| outer.get(key).or_else(|| schema.get(key));
+        // Resolution reads a Cluster's image and login from its block, and would report them as missing.
+        if get("x-hagen-patch").is_some() && path.starts_with(&Path::root().key("postgres")) {
+            return node.map().map(|_| node.clone());
+        }
         let may_be_map = get("properties").or_else(|| get("additionalProperties"));
         let as_map = may_be_map
             .and(node.map())

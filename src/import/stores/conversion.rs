@@ -1,6 +1,7 @@
 //! Turns the settings that operators and providers share into an entry of `stores`.
 
 use super::vendors::{vendor_field, vendor_fields};
+pub(super) use crate::blueprint::declared_stores::spread_rule;
 use crate::blueprint::declared_stores::{DeclaredStore, FailoverMode, ReplicationMode, RunBy, SpreadRule, StoreSpread};
 use crate::blueprint::units::Duration;
 use crate::import::draft::{Draft, ImportedStore};
@@ -8,7 +9,7 @@ use crate::import::origins::Origin;
 use crate::knowledge::catalog::rows::RowReplication;
 use crate::path;
 use crate::scan::stores::model::{
-    DataStore, ManagedService, MemberSpread, StoreDuty, StoreEngine, StorePodRole, StoreReplication, StoreRunner,
+    DataStore, ManagedService, StoreDuty, StoreEngine, StorePodRole, StoreReplication, StoreRunner,
 };
 use crate::scan::terraform::resource::ShownResource;
 
@@ -198,15 +199,6 @@ pub(super) fn resource_origin(resource: &ShownResource, field: &str) -> Origin {
 
 pub(super) fn whole_days(count: u32) -> Duration {
     Duration::from_secs(u64::from(count) * 86_400)
-}
-
-pub(super) const fn spread_rule(spread: MemberSpread) -> SpreadRule {
-    match spread {
-        MemberSpread::Together => SpreadRule::Together,
-        MemberSpread::Unconstrained => SpreadRule::Unconstrained,
-        MemberSpread::Preferred => SpreadRule::Preferred,
-        MemberSpread::Required => SpreadRule::Required,
-    }
 }
 
 pub(super) const fn replication_mode(listed: RowReplication) -> ReplicationMode {

@@ -6,6 +6,7 @@ use crate::blueprint::volume_claims::own_claim_name;
 use crate::document::url::UrlParts;
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty};
+use crate::kubernetes::service_hosts::service_behind;
 
 /// Sets the region of an endpoint of S3, or the claim of one that runs in the cluster, such as MinIO.
 pub(super) fn locate_endpoint(
@@ -15,18 +16,14 @@ pub(super) fn locate_endpoint(
     backup: &mut DeclaredBackup,
 ) {
     backup.region.take_if(|region| is_signing_region(region, url));
-    let labels: Vec<&str> = UrlParts::split(url).host_and_port().0.split('.').collect();
-    // Two labels may also be a public name, whose place stays unknown.
-    let is_namespace = |label: &str| label == objects.namespace || label.contains('-') || label.contains("minio");
-    let (service, namespace) = match labels[..] {
-        [.., "s3", region, "amazonaws", "com"] => {
-            backup.region = Some(region.to_owned()).filter(|it| crate::import::naming::is_name(it));
-            return;
-        }
-        [service] if service.starts_with(char::is_alphabetic) => (service, objects.namespace),
-        [service, namespace] if is_namespace(namespace) => (service, namespace),
-        [service, namespace, "svc", ..] => (service, namespace),
-        _ => return,
+    let host = UrlParts::split(url).host_and_port().0;
+    let labels: Vec<&str> = host.split('.').collect();
+    if let [.., "s3", region, "amazonaws", "com"] = labels[..] {
+        backup.region = Some(region.to_owned()).filter(|it| crate::import::naming::is_name(it));
+        return;
+    }
+    let Some((service, namespace)) = service_behind(host, objects.namespace) else {
+        return;
     };
     let is_here = namespace == objects.namespace;
     if is_here && objects.find("Service", service)["spec"]["type"] == "ExternalName" {

@@ -213,7 +213,10 @@ pub(crate) fn is_stand_in_name(text: &str) -> bool {
 
 /// Whether a field of a blueprint or a manifest takes the name of a Secret.
 pub(crate) fn is_secret_name_field(name: &str) -> bool {
-    matches!(name, "secret" | "serverTLSSecret" | "serverCASecret")
+    matches!(
+        name,
+        "secret" | "serverTLSSecret" | "serverCASecret" | "clientCASecret" | "replicationTLSSecret"
+    )
 }
 
 /// A program with secret settings whose names do not say so.

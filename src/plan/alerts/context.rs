@@ -173,7 +173,7 @@ impl AlertContext<'_> {
 
     /// pgbouncer_exporter of a cluster, one instance for each pool.
     pub(crate) fn pool_scope(&self, cluster: &Postgres) -> MetricScope {
-        let object = names::postgres_pool(&cluster.name);
+        let object = cluster.pool_object();
         if cluster.on_kubernetes() {
             let pods = (0..cluster.spec.pool.replicas).map(|at| format!("{object}-5d4f8c7b9d-{at:05}"));
             return self.pod_scope(

@@ -7,7 +7,7 @@ use super::model::{AlertRule, TestSeries, Values, constant_series};
 use super::postgres::concat_series;
 use super::promql::{MetricLabels, MetricScope, escape_regex, labels};
 use crate::blueprint::raw::Severity;
-use crate::blueprint::{ItemRef, names};
+use crate::blueprint::{ItemRef, Postgres, names};
 use crate::document::Path;
 use crate::path;
 
@@ -109,20 +109,12 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
         });
     }
     for store in b.cnpg_clusters_in(region) {
-        // The operator names each claim after its pod.
-        let object = store.object();
-        let scope = MetricScope::default()
-            .label_eq("namespace", &b.namespace)
-            .label_matches("persistentvolumeclaim", format!("{}-[0-9]+", escape_regex(&object)));
-        let claims = (1..=store.member_count(region)).map(|number| format!("{object}-{number}"));
         all.push(Volumes {
             component: "postgres",
             name: &store.name,
             stops: "PostgreSQL stops when it cannot write its WAL, and the operator does not fail over for that.",
             origin: path!["postgres", &store.name, "storage"],
-            scope: claims.fold(scope, |scope, claim| {
-                scope.instance(&[("persistentvolumeclaim", &claim)])
-            }),
+            scope: cnpg_claim_scope(context, store),
         });
     }
     for store in b.redis.iter().filter(|r| r.is_self_hosted() && r.in_region(region)) {
@@ -144,6 +136,28 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
         all.flat_map(|volumes| store_alerts(context, volumes)).collect(),
         remarks,
     )
+}
+
+/// The operator names each claim after its pod, with a suffix for the WAL and for each tablespace.
+fn cnpg_claim_scope(context: &AlertContext<'_>, cluster: &Postgres) -> MetricScope {
+    let object = cluster.object();
+    let extra = context.blueprint.merged_cluster(cluster).extra_volumes();
+    let mut suffixes = vec![""];
+    suffixes.extend(extra.iter().map(|(suffix, _)| suffix.as_str()));
+
+    let patterns: Vec<_> = suffixes
+        .iter()
+        .map(|suffix| format!("{}-[0-9]+{}", escape_regex(&object), escape_regex(suffix)))
+        .collect();
+    let mut scope = MetricScope::default()
+        .label_eq("namespace", &context.blueprint.namespace)
+        .label_matches("persistentvolumeclaim", patterns.join("|"));
+    for number in 1..=cluster.member_count(context.region) {
+        for suffix in &suffixes {
+            scope = scope.instance(&[("persistentvolumeclaim", &format!("{object}-{number}{suffix}"))]);
+        }
+    }
+    scope
 }
 
 /// The claims of StatefulSets: `data-POD`.

@@ -92,11 +92,18 @@ impl ServiceClient<'_> {
         let has_operator = blueprint.spec.platform.secrets.backend == raw::SecretsBackend::ExternalSecrets;
         let has_secret = || {
             self.composed_variables()
-                .flat_map(|(_, pieces)| pieces)
-                .any(|piece| matches!(piece, EnvFragment::Secret(..)))
+                .any(|(_, pieces)| has_stored_secret(blueprint, &pieces))
         };
         (has_operator && has_secret()).then(|| format!("env.{}", self.service.name))
     }
+}
+
+/// Whether a piece comes from the secret store. A password that CloudNativePG generates is not there.
+pub(crate) fn has_stored_secret(blueprint: &Blueprint, pieces: &[EnvFragment]) -> bool {
+    pieces.iter().any(|piece| match piece {
+        EnvFragment::Secret(_, reference) => !blueprint.is_generated_secret(reference.secret.as_str()),
+        EnvFragment::Text(_) => false,
+    })
 }
 
 /// Whether the pieces make a URL, in which a password must be escaped.

@@ -210,11 +210,13 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
             return None;
         }
 
-        let needed = self.needed_stores(engine).find(|(_, store)| store.has_variables);
+        // A takeover removes no Service, so an unknown Service is not a former address of that Cluster.
+        let may_replace = |store: &AddressedStore| store.has_variables && !(is_removed && store.is_taken_over);
+        let needed = self.needed_stores(engine).find(|(_, store)| may_replace(store));
         // A client that was forgotten in the move needs no datastore at all.
         let mut stores = self.owners.stores.iter().filter(|_| is_removed);
         let is_successor = |store: &AddressedStore| store.object.is_some() && store.engine.may_match(engine);
-        let (successor, _) = needed.or_else(|| stores.find(|(_, store)| is_successor(store)))?;
+        let (successor, _) = needed.or_else(|| stores.find(|(_, store)| may_replace(store) && is_successor(store)))?;
         Some(StaleAddress {
             service: self.service,
             setting: setting.name.clone(),
@@ -239,6 +241,9 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
         }
 
         let rival = self.find_rival(store.engine);
+        if store.is_taken_over && !rival.is_some_and(names_main_datastore) && self.may_know_cluster(need) {
+            return None;
+        }
         let connection = connect(self.blueprint, self.blueprint.primary(), need);
         let cause = match address_variable(&connection) {
             Some(variable) => self.find_cause(need, variable, rival)?,
@@ -263,6 +268,13 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
         })
     }
 
+    /// Whether the service may have been a client of a Cluster before hagen took the Cluster over.
+    fn may_know_cluster(&self, need: &Need) -> bool {
+        let settings = &self.settings;
+        let names_it = settings.hosts().any(|(_, mention)| self.leads_to(mention, need));
+        names_it || settings.has_unread_variable || !settings.unread.is_empty()
+    }
+
     /// Returns `None` if the program can be expected to read an address that hagen sets.
     fn find_cause(&self, need: &Need, variable: String, rival: Option<&BlueprintSetting>) -> Option<UnwiredCause> {
         if self.asks_for_address(need) {
@@ -283,12 +295,10 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
             return None;
         }
 
-        // `DB_HOST` is the main database of a program, and `LEGACY_DB_HOST` is another one.
-        let is_general = |name: &str| qualifying_words(name).is_empty();
         let has_own_names = if self.has_foreign_image() {
             !is_general(&variable) || rival.is_some() || !self.settings.unread.is_empty()
         } else {
-            rival.is_some_and(|setting| setting.name.variable().is_none_or(is_general))
+            rival.is_some_and(names_main_datastore)
         };
         has_own_names.then_some(UnwiredCause::OwnNames(variable))
     }
@@ -331,8 +341,7 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
 
     /// Whether a setting spells out an address of the datastore or of a proxy for it, or reads one from its Secret.
     fn names_store(&self, need: &Need, store: &AddressedStore) -> bool {
-        let is_own_secret = |name: &String| store.object.as_ref().is_some_and(|object| name.starts_with(object));
-        self.settings.unread.iter().any(is_own_secret)
+        self.settings.unread.iter().any(|name| store.has_secret(name))
             || self
                 .settings
                 .hosts()
@@ -364,6 +373,15 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
         }
         None
     }
+}
+
+/// `DB_HOST` is the main database of a program, and `LEGACY_DB_HOST` is another one.
+fn is_general(variable: &str) -> bool {
+    qualifying_words(variable).is_empty()
+}
+
+fn names_main_datastore(setting: &BlueprintSetting) -> bool {
+    setting.name.variable().is_none_or(is_general)
 }
 
 /// The variable in which hagen passes the address of a dependency, such as `MAIN_HOST`.

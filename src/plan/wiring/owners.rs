@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use crate::blueprint::cluster_spec::CnpgBlock;
 use crate::blueprint::declared_stores::DeclaredStore;
 use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, PostgresRuntime, names, raw};
 use crate::knowledge::hosts::{HostMention, local_service};
 use crate::knowledge::keys::EngineHint;
+use crate::kubernetes::tree::ObjectTree;
 use crate::plan::component::Peer;
 use crate::plan::connections::connect;
 
@@ -16,6 +18,17 @@ pub(super) struct AddressedStore {
     pub object: Option<String>,
     /// False for an entry of `stores` without a `url`, which may answer at any host.
     pub has_variables: bool,
+    /// Whether it is a Cluster that hagen has taken over. It replaces no Service, and its clients know its address.
+    pub is_taken_over: bool,
+}
+
+impl AddressedStore {
+    /// Whether a Secret belongs to the datastore, and so may hold its address.
+    pub(super) fn has_secret(&self, name: &str) -> bool {
+        let ending = self.object.as_deref().and_then(|object| name.strip_prefix(object));
+        // An existing Cluster often has the name of its application, whose own Secrets begin in the same way.
+        ending.is_some_and(|ending| !self.is_taken_over || matches!(ending, "-app" | "-superuser"))
+    }
 }
 
 /// Items go by their references, such as `postgres.main`.
@@ -36,8 +49,20 @@ fn postgres_services(cluster: &Postgres) -> Vec<String> {
         PostgresRuntime::Patroni => vec![object, names::postgres_replicas(name), names::postgres_members(name)],
         PostgresRuntime::External => return Vec::new(),
     };
-    services.push(names::postgres_endpoint(name));
-    services.extend(cluster.has_pool().then(|| names::postgres_pool(name)));
+    services.push(cluster.endpoint_object());
+    services.extend(cluster.has_pool().then(|| cluster.pool_object()));
+    services
+}
+
+/// The additional Services of a Cluster, and the Services and Poolers that hagen does not render.
+fn block_services(block: &CnpgBlock) -> Vec<String> {
+    let mut services = Vec::new();
+    for service in block.spec.at("managed.services.additional").items() {
+        services.push(service.text("serviceTemplate.metadata.name").to_owned());
+    }
+    if let Some(observed) = &block.observed {
+        services.extend(observed.services.iter().map(ToString::to_string));
+    }
     services
 }
 
@@ -83,7 +108,9 @@ impl<'a> HostOwners<'a> {
 
         for cluster in &blueprint.postgres {
             let object = cluster.is_self_hosted().then(|| cluster.object());
-            owners.add_store(("postgres", &cluster.name), object, postgres_services(cluster));
+            let mut services = postgres_services(cluster);
+            services.extend(block_services(blueprint.merged_cluster(cluster).block));
+            owners.add_store(("postgres", &cluster.name), object, services);
         }
         for redis in &blueprint.redis {
             let object = redis.is_self_hosted().then(|| redis.object());
@@ -111,10 +138,15 @@ impl<'a> HostOwners<'a> {
             self.add_host(host, &need.reference);
         }
 
+        let cluster = self
+            .blueprint
+            .postgres(name)
+            .filter(|_| need.target == NeedTarget::Postgres);
         let store = AddressedStore {
             engine: EngineHint::from_name(section),
             object,
             has_variables: true,
+            is_taken_over: cluster.is_some_and(|cluster| cluster.spec.cluster_id().is_some()),
         };
         self.stores.insert(need.reference, store);
     }
@@ -136,6 +168,7 @@ impl<'a> HostOwners<'a> {
                 engine: declared_engine(name, store),
                 object: None,
                 has_variables: url.is_some(),
+                is_taken_over: false,
             };
             self.stores.insert(item, addressed);
         }

@@ -29,6 +29,8 @@ pub(super) struct BlueprintSettings {
     pub written: Vec<BlueprintSetting>,
     /// The names of the ConfigMaps and Secrets that may hold an address.
     pub unread: BTreeSet<String>,
+    /// Whether any variable comes from a ConfigMap or a Secret, even if its name suggests no address.
+    pub has_unread_variable: bool,
 }
 
 impl BlueprintSettings {
@@ -56,6 +58,7 @@ impl BlueprintSettings {
 
     /// Notes a variable whose value is a key of an object.
     fn add_reference(&mut self, variable: &str, object: &str, key: &str) {
+        self.has_unread_variable = true;
         if KeyMeaning::from_name(variable).is_address() || KeyMeaning::from_name(key).is_address() {
             self.unread.insert(object.to_owned());
         }

@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use super::SiteDatabase;
 use crate::assess::region::SILENCE;
 use crate::blueprint::cloudnative::{CLUSTER_LABEL, EVERY_MEMBER, FENCED, PASSWORD, PLUGIN, POOL_LABEL};
-use crate::blueprint::names;
 use crate::procedure::call::{CommandCall, Expect, PATCH_FROM_INPUT, POD, StepCheck};
 
 const API: &str = "postgresql.cnpg.io/v1";
@@ -132,7 +131,7 @@ impl CnpgDatabase<'_> {
     pub(crate) fn writer_host(self, primary: &str) -> String {
         let cluster = self.0.cluster;
         match (self.0.site.region == primary, cluster.has_pool()) {
-            (true, true) => names::postgres_pool(&cluster.name),
+            (true, true) => cluster.pool_object(),
             (true, false) => cluster.writer_service(),
             (false, _) => cluster
                 .pool_endpoint(primary)
@@ -161,7 +160,7 @@ impl CnpgDatabase<'_> {
 
     /// The operator's Deployment has none of hagen's labels.
     pub(crate) fn pool_is_available(self) -> StepCheck {
-        let pool = names::postgres_pool(&self.0.cluster.name);
+        let pool = self.0.cluster.pool_object();
         self.0
             .site
             .rolled_out(&format!("--selector={POOL_LABEL}={pool}"), &format!("{pool} has"))

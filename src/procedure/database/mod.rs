@@ -304,7 +304,7 @@ impl<'a> SiteDatabase<'a> {
         let cluster = self.cluster;
         let spec = &self.cluster.spec;
         let (host, port) = if cluster.has_pool() {
-            (names::postgres_pool(&cluster.name), spec.pool.port)
+            (cluster.pool_object(), spec.pool.port)
         } else {
             (cluster.object(), spec.ports.postgres)
         };

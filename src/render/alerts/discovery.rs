@@ -162,6 +162,17 @@ fn service_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
             false,
         );
     }
+
+    // The instance `shop-db-1` of an existing Cluster has a name like a pod of the service `shop`.
+    if b.cnpg_clusters().any(|cluster| cluster.spec.cluster_id().is_some()) {
+        let label = "__meta_kubernetes_pod_labelpresent_cnpg_io_cluster";
+        for steps in jobs
+            .iter_mut()
+            .filter_map(|it| it.job["relabel_configs"].as_array_mut())
+        {
+            steps.push(json!({"source_labels": [label], "regex": "true", "action": "drop"}));
+        }
+    }
     jobs
 }
 
@@ -185,10 +196,10 @@ fn store_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
             members,
             METRICS_PORT,
             "/metrics",
-            false,
+            b.merged_cluster(cluster).has_metrics_tls(),
         );
         if cluster.has_pool() {
-            let pool = format!("{}-[a-z0-9]+-[a-z0-9]+", escape_regex(&names::postgres_pool(name)));
+            let pool = format!("{}-[a-z0-9]+-[a-z0-9]+", escape_regex(&cluster.pool_object()));
             pods(
                 format!("pgbouncer/{name}"),
                 "Their pool.",
@@ -305,10 +316,7 @@ fn fence_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
     let jobs = clusters
         .filter(|cluster| context.blueprint.has_fence(cluster))
         .map(|cluster| {
-            let pool = format!(
-                "{}-[a-z0-9]+-[a-z0-9]+",
-                escape_regex(&names::postgres_pool(&cluster.name))
-            );
+            let pool = format!("{}-[a-z0-9]+-[a-z0-9]+", escape_regex(&cluster.pool_object()));
             pod_job(
                 context,
                 &format!("fence/{}", cluster.name),

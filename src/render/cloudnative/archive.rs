@@ -67,7 +67,7 @@ pub(super) fn base_url(site: &CnpgSite<'_>, store: &raw::Destination) -> String 
         }
         DestinationKind::S3 | DestinationKind::Directory => format!("s3://{bucket}"),
     };
-    format!("{root}{}", site.cluster.archive_path(&site.blueprint.name, store))
+    format!("{root}{}", site.merged.archive_path(&site.blueprint.name, store))
 }
 
 /// The address and the login. The bucket's own default encrypts: asking for `aws:kms` would replace its key by
@@ -94,7 +94,7 @@ fn store_config(site: &CnpgSite<'_>, store: &raw::Destination) -> Value {
 
 /// A Cluster's reference to one directory of the archive.
 pub(super) fn plugin_config(site: &CnpgSite<'_>, server: &str) -> Value {
-    let parameters = json!({"barmanObjectName": site.cluster.object(), "serverName": server});
+    let parameters = json!({"barmanObjectName": site.merged.object_store(), "serverName": server});
     // The API server writes this default into the list, and `diff` would show it.
     json!({"name": PLUGIN, "isWALArchiver": false, "parameters": parameters})
 }

@@ -6,7 +6,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{CnpgSite, archive};
-use crate::blueprint::cloudnative::{REPLICATION, SWITCHOVER_DELAY};
+use crate::blueprint::cloudnative::{OPERATOR_ARCHIVE_TIMEOUT, REPLICATION, RESTORE_SOURCE};
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{self, Replication};
 use crate::blueprint::units::Bytes;
 use crate::blueprint::{Postgres, fence, names};
@@ -15,8 +16,6 @@ use crate::render::kubernetes::common::{self, ObjectLabels};
 use crate::render::kubernetes::stores;
 use crate::render::patroni::dcs::max_slot_wal_size;
 
-/// The name under which a Cluster knows the archive that it is restored from. No region can have it.
-const BACKUPS: &str = "backups_to_restore";
 const LIBRARIES: &str = "shared_preload_libraries";
 
 /// Settings shared by the Cluster and its restored copies.
@@ -66,12 +65,17 @@ struct Replica {
     secret: String,
 }
 
-pub(super) fn member_spec(site: &CnpgSite<'_>) -> CnpgMemberSpec {
+fn member_spec(site: &CnpgSite<'_>) -> CnpgMemberSpec {
     let spec = &site.cluster.spec;
     let store = site.blueprint.archive_destination(site.cluster);
     let mut inherited = site.inherited_labels();
+    if site.merged.keeps(KeptGroup::Pods) {
+        // The user's Services and NetworkPolicies could select by any other label.
+        inherited.retain(|key, _| key == common::REGION);
+    }
     inherited.extend(stores::identity_labels(store));
-    let mut parameters = postgres_parameters(site.cluster);
+
+    let mut parameters = postgres_parameters(site);
     // The operator has a field of its own for these, and refuses the parameter.
     let libraries = parameters.remove(LIBRARIES).unwrap_or_default();
     let libraries = libraries
@@ -80,7 +84,7 @@ pub(super) fn member_spec(site: &CnpgSite<'_>) -> CnpgMemberSpec {
         .filter(|name| !name.is_empty());
     CnpgMemberSpec {
         image: site.blueprint.required_image_in(site.region, spec.image.as_ref()),
-        pull_secrets: common::pull_secrets(site.blueprint),
+        pull_secrets: site.added_pull_secrets(),
         size: spec
             .storage
             .as_ref()
@@ -101,6 +105,10 @@ pub(super) fn member_spec(site: &CnpgSite<'_>) -> CnpgMemberSpec {
 /// A member of the Cluster itself. No restored copy may answer the fence in its name.
 pub(super) fn serving_member(site: &CnpgSite<'_>) -> CnpgMemberSpec {
     let mut member = member_spec(site);
+    if site.merged.keeps(KeptGroup::Pods) {
+        // For a new label, the operator deletes a Service that has `updateStrategy: replace`, with its load balancer.
+        member.inherited.remove(common::REGION);
+    }
     let name = site.blueprint.fence_site(site.cluster, site.region);
     member
         .parameters
@@ -108,13 +116,27 @@ pub(super) fn serving_member(site: &CnpgSite<'_>) -> CnpgMemberSpec {
     member
 }
 
+/// The instance in `restore.yaml`. Only its NetworkPolicy keeps it from acting on other systems, unless that is open.
+pub(super) fn restored_member(site: &CnpgSite<'_>) -> CnpgMemberSpec {
+    let member = member_spec(site);
+    if site.merged.keeps(KeptGroup::Network) {
+        without_background_work(member)
+    } else {
+        member
+    }
+}
+
 /// The member of a test restore. It runs under the members' ServiceAccount, and starts no work of its own.
 pub(super) fn passive_member(site: &CnpgSite<'_>) -> CnpgMemberSpec {
-    let mut member = CnpgMemberSpec {
+    let member = CnpgMemberSpec {
         identity: BTreeMap::new(),
         pull_secrets: Vec::new(),
         ..member_spec(site)
     };
+    without_background_work(member)
+}
+
+fn without_background_work(mut member: CnpgMemberSpec) -> CnpgMemberSpec {
     // A restored subscription would take changes from the slot that production reads.
     member
         .parameters
@@ -127,10 +149,14 @@ pub(super) fn passive_member(site: &CnpgSite<'_>) -> CnpgMemberSpec {
     member
 }
 
-fn postgres_parameters(cluster: &Postgres) -> BTreeMap<String, String> {
-    let spec = &cluster.spec;
-    let slots = max_slot_wal_size(cluster);
-    let mut all = BTreeMap::from([("max_slot_wal_keep_size".to_owned(), slots.postgres())]);
+fn postgres_parameters(site: &CnpgSite<'_>) -> BTreeMap<String, String> {
+    let spec = &site.cluster.spec;
+    let has_defaults = !site.merged.keeps(KeptGroup::Settings);
+    let slots = max_slot_wal_size(site.cluster);
+    let mut all = BTreeMap::new();
+    if has_defaults {
+        all.insert("max_slot_wal_keep_size".to_owned(), slots.postgres());
+    }
     if spec.cross_region.is_some() {
         // Another region streams without a slot, so only this keeps its WAL through an interruption (F-CN-126).
         all.insert(
@@ -138,10 +164,12 @@ fn postgres_parameters(cluster: &Postgres) -> BTreeMap<String, String> {
             Bytes::new((slots.mebibytes() / 2) << 20).postgres(),
         );
     }
-    if spec.version < 14 {
+    if has_defaults && spec.version < 14 {
         all.insert("password_encryption".to_owned(), "scram-sha-256".to_owned());
     }
-    if let Some(backup) = &spec.backup {
+    if let Some(backup) = &spec.backup
+        && (has_defaults || backup.archive_timeout != OPERATOR_ARCHIVE_TIMEOUT)
+    {
         all.insert(
             "archive_timeout".to_owned(),
             format!("{}s", backup.archive_timeout.secs()),
@@ -169,7 +197,7 @@ pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
             .map(|_| format!("hostssl replication {REPLICATION} all scram-sha-256")),
     );
     let archiver = spec.backup.as_ref().map(|_| {
-        let mut plugin = archive::plugin_config(site, &cluster.server_name(&site.region.name));
+        let mut plugin = archive::plugin_config(site, &site.merged.server_name(&site.region.name));
         plugin["isWALArchiver"] = json!(true);
         json!([plugin])
     });
@@ -190,11 +218,11 @@ pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
         },
         spread: (members > zones && has_zones)
             .then(|| json!([stores::zone_share(members, zones, &cluster.operator_selector(false))])),
-        switchover_delay: SWITCHOVER_DELAY,
+        switchover_delay: site.merged.switchover_delay(),
         synchronous: spec.replication.is_synchronous().then(|| Synchronous {
             number: spec.synchronous_nodes,
             strict: spec.replication == Replication::SynchronousStrict,
-            quorum: cluster.has_failover_quorum(),
+            quorum: site.merged.has_failover_quorum(),
         }),
         pg_hba,
         certificate: tls_secret(spec),
@@ -216,6 +244,13 @@ pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
     }
 }
 
+/// Whether hagen sets anything in `spec.postgresql`. Under `keep: [settings]`, it may not.
+pub(super) fn has_server_settings(site: &CnpgSite<'_>) -> bool {
+    let spec = &site.cluster.spec;
+    let is_synchronous = spec.replication.is_synchronous() && !site.merged.keeps_replication();
+    is_synchronous || spec.tls.is_some() || !postgres_parameters(site).is_empty()
+}
+
 pub(super) fn tls_secret(spec: &raw::Postgres) -> Option<String> {
     Some(spec.tls.as_ref()?.secret.as_ref()?.to_string())
 }
@@ -225,7 +260,7 @@ fn bootstrap_spec(site: &CnpgSite<'_>, restores: bool) -> Value {
     let cluster = site.cluster;
     if restores {
         return recovery_bootstrap(
-            cluster,
+            site,
             cluster
                 .spec
                 .backup
@@ -233,7 +268,11 @@ fn bootstrap_spec(site: &CnpgSite<'_>, restores: bool) -> Value {
                 .and_then(|backup| backup.restore_until.as_deref()),
         );
     }
-    let mut start = application_database(cluster);
+    let mut start = application_database(site);
+    if site.region.is_primary() && site.merged.keeps(KeptGroup::Settings) {
+        let (method, _) = site.merged.block.bootstrap();
+        return json!({(method): start});
+    }
     if site.region.is_primary() {
         start["postInitApplicationSQL"] = json!(initial_statements(cluster));
         return json!({"initdb": start});
@@ -259,15 +298,19 @@ fn initial_statements(cluster: &Postgres) -> Vec<String> {
     statements
 }
 
-fn application_database(cluster: &Postgres) -> Value {
-    let secret = cluster.credentials.application.secret.as_str();
-    json!({"database": cluster.database, "owner": cluster.user, "secret": {"name": secret}})
+fn application_database(site: &CnpgSite<'_>) -> Value {
+    let cluster = site.cluster;
+    let mut fields = json!({"database": cluster.database, "owner": cluster.user});
+    if !site.merged.has_generated_login() {
+        fields["secret"] = json!({"name": cluster.credentials.application.secret.as_str()});
+    }
+    fields
 }
 
 /// Bootstraps from the archive of `restore_source`, up to `until` or to its end.
-pub(super) fn recovery_bootstrap(cluster: &Postgres, until: Option<&str>) -> Value {
-    let mut start = application_database(cluster);
-    start["source"] = json!(BACKUPS);
+pub(super) fn recovery_bootstrap(site: &CnpgSite<'_>, until: Option<&str>) -> Value {
+    let mut start = application_database(site);
+    start["source"] = json!(RESTORE_SOURCE);
     if let Some(time) = until {
         start["recoveryTarget"] = json!({"targetTime": time});
     }
@@ -276,7 +319,7 @@ pub(super) fn recovery_bootstrap(cluster: &Postgres, until: Option<&str>) -> Val
 
 /// The entry of `externalClusters` that a restore reads.
 pub(super) fn restore_source(site: &CnpgSite<'_>, server: &str) -> Value {
-    json!({"name": BACKUPS, "plugin": archive::plugin_config(site, server)})
+    json!({"name": RESTORE_SOURCE, "plugin": archive::plugin_config(site, server)})
 }
 
 /// Every region that holds the cluster, by name, so that a change of roles changes nothing here.
@@ -301,7 +344,7 @@ fn external_clusters(site: &CnpgSite<'_>) -> Vec<Value> {
             entry["sslRootCert"] = json!({"name": secret, "key": "ca.crt"});
         }
         if cluster.spec.backup.is_some() {
-            entry["plugin"] = archive::plugin_config(site, &cluster.server_name(region));
+            entry["plugin"] = archive::plugin_config(site, &site.merged.server_name(region));
         }
         entry
     };

@@ -2,8 +2,12 @@
 
 mod archive;
 mod cluster;
+mod copies;
+mod departures;
 mod guard;
+mod kept;
 mod migration;
+mod monitors;
 mod objects;
 mod pages;
 mod patches;
@@ -11,7 +15,9 @@ mod verify;
 
 use super::kubernetes::common::{self, ObjectIdentity, ObjectLabels};
 use super::{ArtifactKind, File, Jobs};
+use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::{Blueprint, Postgres, Region, names};
+use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 use crate::plan::{Plan, RegionPlan};
 
@@ -19,6 +25,7 @@ use crate::plan::{Plan, RegionPlan};
 struct CnpgSite<'a> {
     blueprint: &'a Blueprint,
     cluster: &'a Postgres,
+    merged: MergedCluster<'a>,
     region: &'a Region,
     plan: &'a RegionPlan<'a>,
 }
@@ -38,6 +45,14 @@ impl<'a> CnpgSite<'a> {
         let mut labels = common::base_labels(self.blueprint, self.region);
         labels.remove(names::MANAGED_BY);
         labels
+    }
+
+    /// The platform's pull secrets that the block does not list. They go to the ServiceAccount, and restart no pod.
+    fn added_pull_secrets(&self) -> Vec<serde_json::Value> {
+        let written = self.merged.block.spec.field("imagePullSecrets").items();
+        let mut secrets = common::pull_secrets(self.blueprint);
+        secrets.retain(|secret| !written.contains(secret));
+        secrets
     }
 
     fn priority_class(&self) -> Option<String> {
@@ -66,6 +81,7 @@ pub(crate) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             let site = CnpgSite {
                 blueprint: plan.blueprint,
                 cluster,
+                merged: plan.blueprint.merged_cluster(cluster),
                 region: region_plan.region,
                 plan: region_plan,
             };

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::{CnpgSite, archive, cluster};
+use super::{CnpgSite, archive, cluster, monitors};
 use crate::blueprint::cloudnative::{self, CLUSTER_LABEL, POOL_LABEL, ROLE_LABEL};
+use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw;
 use crate::blueprint::units::Duration;
-use crate::blueprint::{names, raw};
 use crate::path;
-use crate::plan::{Kind, platform};
+use crate::plan::Kind;
 use crate::render::fence::{FenceObjects, GuardedPool};
 use crate::render::kubernetes::common::{self, ObjectLabels};
 use crate::render::kubernetes::{flows, stores};
@@ -29,9 +30,9 @@ struct CnpgObjectsContext {
     pool: Option<CnpgPooler>,
     fence: Option<FenceObjects>,
     endpoints: Vec<CnpgEndpoint>,
-    monitor: Option<CnpgMonitor>,
+    monitor: Option<monitors::CnpgMonitor>,
     /// The ConfigMap with the metric queries that the operator lacks.
-    queries: Option<Queries>,
+    queries: Option<monitors::Queries>,
     policies: Vec<CnpgNetworkPolicy>,
 }
 
@@ -62,19 +63,6 @@ struct CnpgEndpoint {
 }
 
 #[derive(Serialize)]
-struct CnpgMonitor {
-    labels: ObjectLabels,
-    interval: String,
-    region: String,
-}
-
-#[derive(Serialize)]
-struct Queries {
-    name: String,
-    labels: ObjectLabels,
-}
-
-#[derive(Serialize)]
 struct CnpgNetworkPolicy {
     name: String,
     labels: ObjectLabels,
@@ -87,11 +75,10 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     let blueprint = site.blueprint;
     let cluster = site.cluster;
     let labels = site.labels(common::DATABASE);
-    let monitoring = blueprint
-        .spec
-        .prometheus()
-        .filter(|_| platform::has_operator(blueprint));
-    let mut policies = vec![network_policy(site, Kind::Member)];
+    let mut policies = Vec::new();
+    if !site.merged.keeps(KeptGroup::Network) {
+        policies.push(network_policy(site, Kind::Member));
+    }
     policies.extend(cluster.has_pool().then(|| network_policy(site, Kind::Pool)));
     let context = CnpgObjectsContext {
         name: cluster.object(),
@@ -103,23 +90,12 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         pool: cluster.has_pool().then(|| build_pooler(site)),
         fence: guarded_pool(site).build_fence(jobs),
         endpoints: build_endpoints(site),
-        monitor: monitoring.map(|monitoring| CnpgMonitor {
-            labels: common::monitor_labels(blueprint, &labels),
-            interval: monitoring.interval.go(),
-            region: site.region.name.clone(),
-        }),
-        queries: (blueprint.spec.prometheus().is_some() && cluster.has_standbys(site.region)).then(|| Queries {
-            name: format!("{}.queries", cluster.object()),
-            labels: labels
-                .clone()
-                .into_iter()
-                .chain([("cnpg.io/reload".to_owned(), "true".to_owned())])
-                .collect(),
-        }),
+        monitor: monitors::build_monitor(site),
+        queries: monitors::build_queries(site),
         policies,
         labels,
     };
-    let path = format!("{}/kubernetes/{}.yaml", site.region.name, cluster.object());
+    let path = format!("{}/kubernetes/{}.yaml", site.region.name, cluster.file_stem());
     jobs.push(
         site.file(path, ArtifactKind::Kubernetes, "cloudnative-pg/objects.yaml.tera"),
         &context,
@@ -145,7 +121,7 @@ fn build_pooler(site: &CnpgSite<'_>) -> CnpgPooler {
     let spec = &site.cluster.spec;
     let selector = site.cluster.operator_selector(true);
     CnpgPooler {
-        name: names::postgres_pool(&site.cluster.name),
+        name: site.cluster.pool_object(),
         labels: site.labels(common::POOL),
         inherited: site.inherited_labels(),
         replicas: spec.pool.replicas,
@@ -177,21 +153,11 @@ fn build_endpoints(site: &CnpgSite<'_>) -> Vec<CnpgEndpoint> {
     };
     let primary = cluster.endpoint(&region.name).map(|address| {
         let selector = [(CLUSTER_LABEL, cluster.object()), (ROLE_LABEL, "primary".to_owned())];
-        endpoint(
-            names::postgres_endpoint(&cluster.name),
-            common::DATABASE,
-            address,
-            &selector,
-        )
+        endpoint(cluster.endpoint_object(), common::DATABASE, address, &selector)
     });
     let pool = cluster.pool_endpoint(&region.name).map(|address| {
-        let selector = [(POOL_LABEL, names::postgres_pool(&cluster.name))];
-        endpoint(
-            cloudnative::pool_endpoint(&cluster.name),
-            common::POOL,
-            address,
-            &selector,
-        )
+        let selector = [(POOL_LABEL, cluster.pool_object())];
+        endpoint(cluster.pool_endpoint_object(), common::POOL, address, &selector)
     });
     primary.into_iter().chain(pool).collect()
 }
@@ -202,9 +168,10 @@ fn network_policy(site: &CnpgSite<'_>, kind: Kind) -> CnpgNetworkPolicy {
     let traffic = site.plan.traffic_of(&path!["postgres", &cluster.name], kind);
     CnpgNetworkPolicy {
         name: if is_pool {
-            names::postgres_pool(&cluster.name)
+            cluster.pool_object()
         } else {
-            cluster.object()
+            // A service's policy, or one of the user's, may have the name of an existing Cluster.
+            cluster.file_stem()
         },
         labels: site.labels(if is_pool { common::POOL } else { common::DATABASE }),
         selector: cluster.operator_selector(is_pool),

@@ -3,14 +3,15 @@
 use serde::Serialize;
 use serde_json::Value;
 
+use super::copies::{self, RestoreTrafficRules};
+use super::departures::ClusterDepartures;
 use super::{CnpgSite, archive, cluster};
-use crate::blueprint::cloudnative::{self, CLUSTER_LABEL};
+use crate::blueprint::Region;
+use crate::blueprint::cloudnative::CLUSTER_LABEL;
 use crate::blueprint::raw::Replication;
-use crate::blueprint::{Region, names};
 use crate::plan::address::shell_word;
 use crate::plan::platform;
 use crate::render::kubernetes::common::ObjectLabels;
-use crate::render::kubernetes::flows;
 use crate::render::runbooks::RunbookStore;
 use crate::render::{ArtifactKind, Jobs};
 
@@ -19,6 +20,9 @@ use crate::render::{ArtifactKind, Jobs};
 struct CnpgPage<'a> {
     cluster: &'a str,
     object: String,
+    /// The name of its manifest, of its runbooks' directory and of its NetworkPolicy.
+    stem: String,
+    own: ClusterDepartures<'a>,
     region: &'a str,
     primary_region: &'a str,
     standby: bool,
@@ -47,6 +51,9 @@ struct CnpgBackupSection {
     server: String,
     schedule: String,
     retention: String,
+    never_expires: bool,
+    scheduled_backup: String,
+    service_account: String,
     generation: u32,
     next_generation: u32,
     restored: String,
@@ -89,8 +96,8 @@ struct ManualRestore {
 #[derive(Serialize)]
 struct RestoreNetworkPolicy {
     selector: ObjectLabels,
-    ingress: Vec<Value>,
-    egress: Vec<Value>,
+    #[serde(flatten)]
+    rules: RestoreTrafficRules,
 }
 
 pub(super) fn render_files(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
@@ -123,7 +130,7 @@ pub(super) fn render_files(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
             ),
             &restore_context(site),
         );
-        super::patches::patch_copy(site, jobs);
+        copies::patch_manual_copy(site, jobs);
     }
     RunbookStore::for_postgres(cluster, site.region).render_runbooks(&page, jobs);
 }
@@ -147,9 +154,12 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
         .regions
         .iter()
         .filter(|other| other.name != region.name && cluster.role(other).is_some());
+    let written_certificate = site.merged.block.spec.at("certificates.serverTLSSecret").as_str();
     CnpgPage {
         cluster: &cluster.name,
         object: cluster.object(),
+        stem: cluster.file_stem(),
+        own: ClusterDepartures::new(site),
         region: &region.name,
         primary_region: &cluster.primary_region,
         standby: !region.is_primary(),
@@ -160,11 +170,11 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
         operator_namespace: blueprint.operator_namespace(),
         members: cluster.member_count(region),
         database: &cluster.database,
-        pool: cluster.has_pool().then(|| names::postgres_pool(&cluster.name)),
+        pool: cluster.has_pool().then(|| cluster.pool_object()),
         synchronous: spec.replication.is_synchronous(),
         strict: spec.replication == Replication::SynchronousStrict,
-        quorum: cluster.has_failover_quorum(),
-        certificate: cluster::tls_secret(spec),
+        quorum: site.merged.has_failover_quorum(),
+        certificate: cluster::tls_secret(spec).or_else(|| written_certificate.map(str::to_owned)),
         login: cluster.credentials.application.secret.to_string(),
         backup: spec
             .backup
@@ -172,17 +182,20 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
             .zip(blueprint.archive_destination(cluster))
             .map(|(backup, store)| CnpgBackupSection {
                 url: archive::base_url(site, store),
-                server: cluster.server_name(&region.name),
+                server: site.merged.server_name(&region.name),
                 schedule: backup.full.to_string(),
                 retention: backup.retention.to_string(),
+                never_expires: site.merged.keeps_backups_forever(),
+                scheduled_backup: site.merged.scheduled_backup(),
+                service_account: site.merged.service_account(),
                 generation: backup.generation,
                 next_generation: backup.generation + 1,
-                restored: cloudnative::restored_name(&cluster.name),
+                restored: cluster.restored_object(),
                 identity: store.workload_identity.clone(),
                 verify: backup.verify.as_ref().map(|schedule| TestRestore {
                     schedule: schedule.to_string(),
                     job: blueprint.test_restore_name(&cluster.name),
-                    copy: cloudnative::verified_name(&cluster.name),
+                    copy: cluster.verified_object(),
                 }),
             }),
         others: others.map(other).collect(),
@@ -192,17 +205,16 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
 /// A single member that reads the archive and never writes to it.
 fn restore_context(site: &CnpgSite<'_>) -> ManualRestore {
     let blueprint = site.blueprint;
-    let name = cloudnative::restored_name(&site.cluster.name);
+    let name = site.cluster.restored_object();
     let traffic = crate::plan::cloudnative::base_traffic(blueprint, site.cluster);
     ManualRestore {
         namespace: blueprint.namespace.clone(),
-        member: cluster::member_spec(site),
-        bootstrap: cluster::recovery_bootstrap(site.cluster, Some("MOMENT")),
-        source: cluster::restore_source(site, &site.cluster.server_name(&site.region.name)),
+        member: cluster::restored_member(site),
+        bootstrap: cluster::recovery_bootstrap(site, Some("MOMENT")),
+        source: cluster::restore_source(site, &site.merged.server_name(&site.region.name)),
         policy: RestoreNetworkPolicy {
             selector: ObjectLabels::from([(CLUSTER_LABEL.to_owned(), name.clone())]),
-            ingress: flows::ingress_rules(blueprint, &traffic.inbound),
-            egress: flows::operator_egress(blueprint, site.region, &traffic.outbound),
+            rules: RestoreTrafficRules::for_copy(site, &traffic),
         },
         name,
     }

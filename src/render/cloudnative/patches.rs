@@ -1,50 +1,85 @@
-//! Lays `postgres.NAME.kubernetes.spec` over the objects of the file that was pushed last.
+//! Lays `postgres.NAME.kubernetes` over the objects of the file that was pushed last.
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
-use super::CnpgSite;
+use super::{CnpgSite, kept, monitors};
+use crate::blueprint::cluster_spec::BackupObject;
+use crate::blueprint::raw::Fields;
 use crate::render::Jobs;
 
-/// The written fields, without the maps that hold none.
-fn written_spec(site: &CnpgSite<'_>) -> Option<Value> {
-    let mut spec = json!(site.blueprint.extensions().cnpg_block(&site.cluster.name)?.spec);
-    remove_empty_maps(&mut spec);
-    Some(spec)
-}
-
-fn remove_empty_maps(value: &mut Value) {
-    if let Value::Object(fields) = value {
-        fields.values_mut().for_each(remove_empty_maps);
-        fields.retain(|_, field| field.as_object().is_none_or(|inner| !inner.is_empty()));
-    }
-}
+const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+/// The options that keep Argo CD from deleting a Cluster with its volumes, or the ObjectStore that it needs.
+const PROTECTIVE_OPTIONS: [&str; 2] = ["Prune", "Delete"];
 
 pub(super) fn patch_cluster(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
-    let Some(Value::Object(mut spec)) = written_spec(site) else {
+    let Some(block) = site.blueprint.extensions().cnpg_block(&site.cluster.name) else {
         return;
     };
+    kept::omit_cluster_defaults(site, jobs);
+    kept::omit_backup_defaults(site, jobs);
+
+    let mut spec = block.spec.0.clone();
     // The operator takes one way to start, and a standby or a restore has another.
     if !site.region.is_primary() || site.blueprint.restored_archive(site.cluster).is_some() {
         spec.shift_remove("bootstrap");
     }
-    if let Some(placement) = spec.get("affinity") {
+    jobs.patch(
+        "Cluster",
+        None,
+        json!({"metadata": protected_metadata(&block.metadata), "spec": spec}),
+    );
+    monitors::relabel_operator_monitor(site, jobs);
+    if let Some(placement) = pod_placement(site) {
         jobs.patch("Pooler", None, json!({"spec": {"template": {"spec": placement}}}));
     }
-    jobs.patch("Cluster", None, json!({"spec": spec}));
+    patch_backup_object(jobs, "ObjectStore", &block.object_store);
+    patch_backup_object(jobs, "ScheduledBackup", &block.scheduled_backup);
 }
 
-/// A restored copy, and the job that tests it. Roles and extensions come with the data.
-pub(super) fn patch_copy(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
-    let Some(Value::Object(mut spec)) = written_spec(site) else {
-        return;
-    };
-    spec.retain(|key, _| matches!(key.as_str(), "affinity" | "inheritedMetadata" | "resources"));
-    if let Some(placement) = spec.get("affinity") {
-        jobs.patch(
-            "CronJob",
-            None,
-            json!({"spec": {"jobTemplate": {"spec": {"template": {"spec": placement}}}}}),
-        );
+/// The block's metadata. Its sync options join hagen's, because one annotation holds them all.
+fn protected_metadata(fields: &Fields) -> Value {
+    let mut metadata = json!(fields);
+    if let Some(written) = metadata["annotations"][SYNC_OPTIONS].as_str() {
+        let is_protective = |option: &str| {
+            option
+                .split_once('=')
+                .is_some_and(|(key, _)| PROTECTIVE_OPTIONS.contains(&key))
+        };
+        let others = written
+            .split(',')
+            .map(str::trim)
+            .filter(|option| !is_protective(option));
+        let mut options = PROTECTIVE_OPTIONS.map(|key| format!("{key}=false")).to_vec();
+        options.extend(others.map(str::to_owned));
+        metadata["annotations"][SYNC_OPTIONS] = json!(options.join(","));
     }
-    jobs.patch("Cluster", None, json!({"spec": spec}));
+    metadata
+}
+
+fn patch_backup_object(jobs: &mut Jobs<'_>, kind: &'static str, object: &BackupObject) {
+    if object.is_empty() {
+        return;
+    }
+    let mut metadata = if kind == "ObjectStore" {
+        protected_metadata(&object.metadata)
+    } else {
+        json!(object.metadata)
+    };
+    if let Some(name) = &object.name {
+        metadata["name"] = json!(name);
+    }
+    jobs.patch(kind, None, json!({"metadata": metadata, "spec": object.spec}));
+}
+
+/// The fields of a pod's `spec` that select the same nodes as the Cluster does.
+pub(super) fn pod_placement(site: &CnpgSite<'_>) -> Option<Map<String, Value>> {
+    let affinity = site.merged.block.spec.field("affinity");
+    let mut placement = Map::new();
+    for key in ["nodeSelector", "tolerations"] {
+        placement.extend(affinity.get(key).map(|value| (key.to_owned(), value.clone())));
+    }
+    if let Some(rules) = affinity.get("nodeAffinity") {
+        placement.insert("affinity".to_owned(), json!({"nodeAffinity": rules}));
+    }
+    (!placement.is_empty()).then_some(placement)
 }

@@ -3,13 +3,12 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::copies::{self, RestoreTrafficRules};
 use super::{CnpgSite, cluster};
-use crate::blueprint::cloudnative::verified_name;
 use crate::blueprint::{Postgres, cron, names, raw};
-use crate::plan::Traffic;
+use crate::kubernetes::tree::ObjectTree;
 use crate::plan::cloudnative::{test_restore_copy, test_restore_job};
 use crate::render::kubernetes::common::{self, ObjectLabels};
-use crate::render::kubernetes::flows;
 use crate::render::kubernetes::test_restore::{JOB, copy_selector, job_selector};
 use crate::render::patroni::drill::Drill;
 use crate::render::{ArtifactKind, Jobs};
@@ -27,6 +26,7 @@ struct TestRestoreObjects<'a> {
     namespace: &'a str,
     labels: ObjectLabels,
     original: String,
+    object_store: String,
     copy: String,
     cron_job: String,
     schedule: String,
@@ -44,8 +44,8 @@ struct TestRestoreObjects<'a> {
 struct TestRestorePolicy {
     name: String,
     selector: ObjectLabels,
-    ingress: Vec<Value>,
-    egress: Vec<Value>,
+    #[serde(flatten)]
+    rules: RestoreTrafficRules,
 }
 
 #[derive(Serialize)]
@@ -63,6 +63,7 @@ struct RestoredCluster<'a> {
 struct TestRestoreScript<'a> {
     namespace: &'a str,
     source: String,
+    object_store: String,
     server: String,
     archive: String,
     copy: String,
@@ -86,44 +87,39 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     };
     // The dot keeps these names apart from those of a cluster that is called NAME-verify.
     let name = format!("{}.verify", cluster.object());
-    let copy = verified_name(&cluster.name);
-    let policy = |name: &str, selector, traffic: Traffic| TestRestorePolicy {
-        name: name.to_owned(),
-        selector,
-        ingress: flows::ingress_rules(blueprint, &traffic.inbound),
-        egress: flows::operator_egress(blueprint, site.region, &traffic.outbound),
-    };
+    let copy = cluster.verified_object();
     let objects = TestRestoreObjects {
         namespace: &blueprint.namespace,
         labels: site.labels(JOB),
         original: cluster.object(),
+        object_store: site.merged.object_store(),
         cron_job: blueprint.test_restore_name(&cluster.name),
         schedule: cron::to_portable(schedule.as_str()),
         suspended: !site.region.is_primary(),
         deadline: DEADLINE,
         image: site
             .blueprint
-            .required_image_in(site.region, cluster.spec.image.as_ref()),
-        pull_secrets: common::pull_secrets(blueprint),
+            .required_image_in(site.region, cluster.client_image().as_ref()),
+        pull_secrets: job_pull_secrets(site),
         pod_security: common::pod_security(USER),
         container_security: common::container_security(),
         env: job_env(cluster),
         policies: [
-            policy(
-                &name,
-                job_selector(blueprint, cluster),
-                test_restore_job(blueprint, cluster),
-            ),
-            policy(
-                &format!("{name}-copy"),
-                copy_selector(cluster),
-                test_restore_copy(blueprint, cluster),
-            ),
+            TestRestorePolicy {
+                name: name.clone(),
+                selector: job_selector(blueprint, cluster),
+                rules: RestoreTrafficRules::new(site, &test_restore_job(blueprint, cluster)),
+            },
+            TestRestorePolicy {
+                name: format!("{name}-copy"),
+                selector: copy_selector(cluster),
+                rules: RestoreTrafficRules::for_copy(site, &test_restore_copy(blueprint, cluster)),
+            },
         ],
         name,
         copy,
     };
-    let path = format!("{}/kubernetes/{}.yaml", site.region.name, objects.name);
+    let path = format!("{}/kubernetes/{}.verify.yaml", site.region.name, cluster.file_stem());
     jobs.push(
         site.file(
             path,
@@ -139,7 +135,7 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         member: cluster::passive_member(site),
         database: &cluster.database,
         owner: &cluster.user,
-        source: cluster::restore_source(site, &cluster.server_name(&site.region.name)),
+        source: cluster::restore_source(site, &site.merged.server_name(&site.region.name)),
     };
     jobs.part("copy.yaml", "cloudnative-pg/verify/copy.yaml.tera", &restored);
     jobs.part(
@@ -147,7 +143,14 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         "cloudnative-pg/verify/verify.sh.tera",
         &script_context(site, backup),
     );
-    super::patches::patch_copy(site, jobs);
+    copies::patch_test_restore(site, jobs);
+}
+
+/// The job runs the image of the instances, so it needs their registry credentials.
+fn job_pull_secrets(site: &CnpgSite<'_>) -> Vec<Value> {
+    let mut secrets = site.added_pull_secrets();
+    secrets.extend_from_slice(site.merged.block.spec.field("imagePullSecrets").items());
+    secrets
 }
 
 fn job_env(cluster: &Postgres) -> Value {
@@ -173,9 +176,10 @@ fn script_context<'a>(site: &CnpgSite<'a>, backup: &raw::PostgresBackup) -> Test
     TestRestoreScript {
         namespace: &blueprint.namespace,
         source: cluster.object(),
+        object_store: site.merged.object_store(),
         server: cluster.writer_service(),
-        archive: cluster.server_name(&site.region.name),
-        copy: verified_name(&cluster.name),
+        archive: site.merged.server_name(&site.region.name),
+        copy: cluster.verified_object(),
         version: cluster.spec.version,
         window: retention - DEADLINE.min(retention / 2),
         archive_wait: backup.archive_timeout.secs() + UPLOAD,

@@ -33,6 +33,8 @@ struct RootReadme<'a> {
     by_hand: bool,
     /// Whether CloudNativePG runs every PostgreSQL cluster that hagen renders.
     without_patroni: bool,
+    /// The Clusters that may run before the first apply.
+    existing_clusters: Vec<String>,
     /// Whether another region replays the WAL of a rendered cluster.
     standby_regions: bool,
     promotions: Vec<PromotionSteps>,
@@ -117,6 +119,11 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
         promotions: steps::promotion_steps(blueprint),
         without_patroni: blueprint.cnpg_clusters().next().is_some()
             && !blueprint.postgres.iter().any(|it| it.uses_patroni()),
+        existing_clusters: blueprint
+            .cnpg_clusters()
+            .filter(|cluster| blueprint.merged_cluster(cluster).is_existing())
+            .map(|cluster| cluster.object())
+            .collect(),
         machines: any("global/machines/"),
         dns: any("global/dns/"),
         copies: any("runbooks/copies.md"),

@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 use super::common::{self, ObjectIdentity, ObjectLabels, drop_empty};
 use super::connections::ConnectionSettings;
 use super::{connections, workload};
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::cron;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::blueprint::raw::{self, Adopted, SpreadMode, WorkloadKind};
@@ -108,6 +109,7 @@ impl AdoptedWorkload<'_> {
                 NeedTarget::Service => blueprint.service(&need.name).is_some_and(Service::is_confined),
                 NeedTarget::Postgres => blueprint
                     .postgres(&need.name)
+                    .filter(|target| target.has_pool() || !blueprint.merged_cluster(target).keeps(KeptGroup::Network))
                     .is_some_and(|target| target.is_self_hosted() && target.on_kubernetes()),
                 NeedTarget::Redis => blueprint.redis(&need.name).is_some_and(|target| target.on_kubernetes()),
                 NeedTarget::External | NeedTarget::Storage | NeedTarget::Broker => false,

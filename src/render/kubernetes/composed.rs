@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::common::{self, ObjectLabels};
 use crate::blueprint::{Blueprint, raw};
 use crate::plan::connections::ServiceClient;
-use crate::plan::connections::composed::{EnvFragment, is_url};
+use crate::plan::connections::composed::{EnvFragment, has_stored_secret, is_url};
 
 /// The ExternalSecret with the composed variables of one service.
 #[derive(Clone, Serialize)]
@@ -38,7 +38,7 @@ pub(super) fn add_variables(
     let mut read = BTreeMap::new();
     for (variable, pieces) in client.composed_variables() {
         let has_secret = pieces.iter().any(|piece| matches!(piece, EnvFragment::Secret(..)));
-        let Some((_, name)) = target.as_ref().filter(|_| has_secret) else {
+        let Some((_, name)) = target.as_ref().filter(|_| has_stored_secret(blueprint, &pieces)) else {
             texts.insert(variable.to_owned(), kubelet_template(&pieces, has_secret));
             continue;
         };

@@ -82,9 +82,7 @@ fn adopted_service(blueprint: &Blueprint, name: &str) -> Option<Value> {
 }
 
 fn cnpg_cluster<'a>(blueprint: &'a Blueprint, object: &str) -> Option<&'a Postgres> {
-    blueprint
-        .postgres(object.strip_prefix("postgres-")?)
-        .filter(|cluster| cluster.uses_cnpg())
+    blueprint.cnpg_clusters().find(|cluster| cluster.object() == object)
 }
 
 /// The other end of a connection, as a NetworkPolicy names it.

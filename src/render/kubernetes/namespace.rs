@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::common::{self, ObjectLabels};
 use super::file::push_manifest;
 use super::{edge, mesh};
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::{Blueprint, Region, names, raw};
 use crate::path;
 use crate::plan::{calls, workloads};
@@ -37,6 +38,8 @@ struct NamespaceContext {
     shared: bool,
     /// In a shared namespace: whether hagen confines any pods of its own.
     confines: bool,
+    /// The Clusters whose instances no NetworkPolicy may select.
+    unconfined_clusters: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -73,6 +76,9 @@ pub(crate) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
             "enabled".to_owned(),
         );
     }
+    let (unconfined, confined): (Vec<_>, Vec<_>) = blueprint
+        .postgres_on_kubernetes_in(region)
+        .partition(|cluster| blueprint.merged_cluster(cluster).keeps(KeptGroup::Network));
     let context = NamespaceContext {
         namespace: blueprint.namespace.clone(),
         labels,
@@ -86,8 +92,9 @@ pub(crate) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         admission: blueprint.spec.platform.kubernetes.minor() >= ADMISSION_POLICIES,
         system: blueprint.name.clone(),
         shared,
+        unconfined_clusters: unconfined.iter().map(|cluster| cluster.object()).collect(),
         confines: calls::kubernetes_workloads(blueprint).any(|workload| workload.is_confined())
-            || blueprint.postgres_on_kubernetes_in(region).next().is_some()
+            || !confined.is_empty()
             || blueprint
                 .redis
                 .iter()

@@ -45,7 +45,7 @@ pub(super) fn render_file(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, j
     }
     let logins = blueprint
         .cnpg_clusters_in(region)
-        .flat_map(|cluster| blueprint.cnpg_logins(cluster));
+        .flat_map(|cluster| blueprint.merged_cluster(cluster).provided_logins());
     let roles: BTreeMap<_, _> = logins.map(|(login, role)| (login.secret, role)).collect();
     let context = ExternalSecretsContext {
         namespace: blueprint.namespace.clone(),

@@ -1,7 +1,7 @@
 //! The labels of the pods of a test restore under CloudNativePG.
 
 use super::common::{self, ObjectIdentity, ObjectLabels};
-use crate::blueprint::cloudnative::{CLUSTER_LABEL, verified_name};
+use crate::blueprint::cloudnative::CLUSTER_LABEL;
 use crate::blueprint::{Blueprint, Postgres};
 use crate::plan::Kind;
 
@@ -10,14 +10,11 @@ pub(crate) const JOB: (&str, &str) = (common::BACKUP.0, "test-restore");
 
 /// The labels of a peer's pods, if the peer is the job or the copy of a test restore.
 pub(super) fn peer_selector(blueprint: &Blueprint, kind: Kind, object: &str) -> Option<ObjectLabels> {
-    let cluster = blueprint
-        .postgres(object.split_once('-')?.1)
-        .filter(|cluster| cluster.uses_cnpg())?;
-    match kind {
+    blueprint.cnpg_clusters().find_map(|cluster| match kind {
         Kind::Job if object == cluster.object() => Some(job_selector(blueprint, cluster)),
-        Kind::Member if object == verified_name(&cluster.name) => Some(copy_selector(cluster)),
+        Kind::Member if object == cluster.verified_object() => Some(copy_selector(cluster)),
         _ => None,
-    }
+    })
 }
 
 pub(crate) fn job_selector(blueprint: &Blueprint, cluster: &Postgres) -> ObjectLabels {
@@ -25,5 +22,5 @@ pub(crate) fn job_selector(blueprint: &Blueprint, cluster: &Postgres) -> ObjectL
 }
 
 pub(crate) fn copy_selector(cluster: &Postgres) -> ObjectLabels {
-    ObjectLabels::from([(CLUSTER_LABEL.to_owned(), verified_name(&cluster.name))])
+    ObjectLabels::from([(CLUSTER_LABEL.to_owned(), cluster.verified_object())])
 }

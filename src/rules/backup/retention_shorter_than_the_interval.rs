@@ -77,7 +77,7 @@ fn find_retention_below_interval(blueprint: &Blueprint, findings: &mut Vec<Diagn
         }
     };
     for set in backups::all_backups(blueprint) {
-        let interval = (longest_gap(set.schedule), set.schedule_field());
+        let interval = (longest_gap(set.schedule), set.schedule_field(blueprint));
         add(set.retention_field, Some(set.retention), Some(interval));
     }
     for (name, source) in &spec.sources {

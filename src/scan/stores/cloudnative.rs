@@ -5,13 +5,16 @@ use super::fields::{
     read_switches, stated_count, stated_text, text,
 };
 use super::model::{
-    BackupForm, BackupRetention, BackupSite, DataStore, MemberSpread, Stated, StoreBackup, StoreDuty, StoreEngine,
-    StorePodRole, StorePods, StoreReplication, StoreRunner, StoreSource, StoreVolume,
+    BackupForm, BackupRetention, BackupSite, DataStore, Stated, StoreBackup, StoreDuty, StoreEngine, StorePodRole,
+    StorePods, StoreReplication, StoreRunner, StoreSource, StoreVolume,
 };
 use super::placement::{NODE, SchedulingFields};
 use super::postgres::{PORT, add_hba, pool_connections};
 use super::resources::{ResourceIndex, ResourceKind, resources};
 use crate::document::Node;
+use crate::knowledge::quantities::barman_retention_days;
+use crate::kubernetes::cloudnative_instances::{instance_labels, instance_replication, instance_scheduling};
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::objects::Object;
 use crate::scan::{FileSet, Kind};
 
@@ -104,31 +107,11 @@ fn list_secrets(node: &Node, name: &str) -> Vec<String> {
 }
 
 fn read_replication(node: &Node) -> Option<Stated<StoreReplication>> {
-    let Some(synchronous) = field(node, "spec.postgresql.synchronous") else {
-        // The operator lowers the older `minSyncReplicas` to the standbys that are ready.
-        let most = count_or(node, "spec.maxSyncReplicas", 0)?;
-        return Some(most.with(match most.value {
-            0 => StoreReplication::Asynchronous,
-            standbys => StoreReplication::Synchronous {
-                standbys,
-                strict: false,
-            },
-        }));
+    let count = match field(node, "spec.postgresql.synchronous") {
+        Some(_) => stated_count(node, "spec.postgresql.synchronous.number")?,
+        None => count_or(node, "spec.maxSyncReplicas", 0)?,
     };
-    // Standbys outside the Cluster may confirm commits too.
-    if items(synchronous, "standbyNamesPre")
-        .chain(items(synchronous, "standbyNamesPost"))
-        .next()
-        .is_some()
-    {
-        return None;
-    }
-    let number = stated_count(node, "spec.postgresql.synchronous.number")?;
-    let strict = text(synchronous, "dataDurability") != Some("preferred");
-    Some(number.with(StoreReplication::Synchronous {
-        standbys: number.value,
-        strict,
-    }))
+    Some(count.with(instance_replication(node.at("spec"))?))
 }
 
 fn read_duties(node: &Node) -> Vec<Stated<StoreDuty>> {
@@ -171,44 +154,17 @@ fn read_placement(store: &mut DataStore<'_>, node: &Node) {
     let disabled = flag(node, "spec.affinity.enablePodAntiAffinity", false);
     let key = stated_text(node, "spec.affinity.topologyKey");
     let key = key.unwrap_or(Stated::new(NODE, store.span, "spec.affinity.topologyKey"));
-    let is_required = text(node, "spec.affinity.podAntiAffinityType") == Some("required");
-    let own = (
-        key.value,
-        if is_required {
-            MemberSpread::Required
-        } else {
-            MemberSpread::Preferred
-        },
-    );
-    let fields = SchedulingFields {
-        node_selector: field(node, "spec.affinity.nodeSelector"),
-        node_affinity: field(node, "spec.affinity.nodeAffinity"),
-        anti_affinity: field(node, "spec.affinity.additionalPodAntiAffinity"),
-        constraints: items(node, "spec.topologySpreadConstraints").collect(),
-        implied: disabled.is_none().then_some(own).into_iter().collect(),
-        knows_plain_labels: false,
-    };
+    let fields = instance_scheduling(node.at("spec"), disabled.is_none());
     fields.apply(store, disabled.unwrap_or(key.with(())));
 }
 
 fn add_members<'a>(store: &mut DataStore<'a>, node: &'a Node) {
     let name = store.name;
-    let labels = [
-        ("app.kubernetes.io/component", "database"),
-        ("app.kubernetes.io/instance", name),
-        ("app.kubernetes.io/managed-by", "cloudnative-pg"),
-        ("app.kubernetes.io/name", "postgresql"),
-        ("cnpg.io/cluster", name),
-        ("cnpg.io/instanceName", ""),
-        ("cnpg.io/instanceRole", ""),
-        ("cnpg.io/podRole", "instance"),
-        ("role", ""),
-    ];
     let pods = new_pods(
         StorePodRole::Members,
         store.members,
         &[field(node, "spec.inheritedMetadata.labels")],
-        &labels,
+        &instance_labels(name),
     );
     let disabled = || items(node, "spec.managed.services.disabledDefaultServices").filter_map(Node::scalar);
     let defaults = ["rw", "ro", "r"]
@@ -336,10 +292,7 @@ fn read_retention(node: &Node, path: &'static str) -> Option<Stated<BackupRetent
     let Some(policy) = stated_text(node, path) else {
         return Some(Stated::new(BackupRetention::Forever, name_span(node), path));
     };
-    let in_days = |(unit, days)| policy.value.strip_suffix(unit)?.parse::<u32>().ok()?.checked_mul(days);
-    Some(policy.with(BackupRetention::Days(
-        [('d', 1), ('w', 7), ('m', 31)].into_iter().find_map(in_days)?,
-    )))
+    Some(policy.with(BackupRetention::Days(barman_retention_days(policy.value)?)))
 }
 
 fn read_backup<'a>(store: &DataStore<'a>, cluster: &Node, schedule: &'a Node) -> StoreBackup<'a> {

@@ -3,6 +3,8 @@
 use crate::diagnostics::Place;
 use crate::document::node::Entry;
 use crate::document::{Node, Span};
+pub(crate) use crate::kubernetes::cloudnative_instances::StoreReplication;
+pub(crate) use crate::kubernetes::scheduling::MemberSpread;
 use crate::scan::Kind;
 use crate::scan::objects::Object;
 use crate::scan::terraform::resource::ShownResource;
@@ -212,28 +214,6 @@ pub(crate) struct StoreSource<'a> {
     pub host: Option<&'a str>,
     /// A `BackupSite::address`.
     pub archive: Option<String>,
-}
-
-/// How members are placed over nodes or over zones.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum MemberSpread {
-    /// All are bound to one.
-    Together,
-    /// Nothing keeps them apart.
-    Unconstrained,
-    Preferred,
-    Required,
-}
-
-/// When a write is confirmed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum StoreReplication {
-    Asynchronous,
-    /// After `standbys` have it. If `strict`, writes stop while there are fewer.
-    Synchronous {
-        standbys: u32,
-        strict: bool,
-    },
 }
 
 /// The storage of a member.

@@ -1,8 +1,10 @@
 //! Checks that references from CloudNativePG objects resolve, and that selectors of their pods name an existing object.
 
 use super::world::{FileFault, RegionObjects, WHOLE_CLUSTER, object_fault};
+use crate::blueprint::Blueprint;
 use crate::blueprint::cloudnative::{CLUSTER_LABEL, POOL_LABEL};
 use crate::document::Node;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::objects::{Object, list_at, node_at, objects_of_kind};
 
 fn scalar_text(node: &Node) -> &str {
@@ -61,15 +63,38 @@ fn is_created_by_job(world: &RegionObjects<'_, '_>, name: &str) -> bool {
         })
 }
 
+/// The schedules and references that `kubernetes` blocks set. They may name the user's own objects.
+fn written_values(blueprint: &Blueprint) -> Vec<&str> {
+    let mut values = Vec::new();
+    for cluster in blueprint.cnpg_clusters() {
+        let block = blueprint.merged_cluster(cluster).block;
+        values.extend(block.scheduled_backup.spec.field("schedule").as_str());
+        values.extend(block.spec.field("priorityClassName").as_str());
+
+        let sources = block
+            .spec
+            .field("externalClusters")
+            .items()
+            .iter()
+            .map(|entry| &entry["plugin"]);
+        let plugins = sources.chain(block.spec.field("plugins").items());
+        values.extend(plugins.filter_map(|plugin| plugin["parameters"]["barmanObjectName"].as_str()));
+    }
+    values
+}
+
 /// Reports dangling references and schedules that the operator would accept and then wait on or misread.
-pub(crate) fn find_missing_owners(world: &RegionObjects<'_, '_>) -> Vec<FileFault> {
+pub(crate) fn find_missing_owners(blueprint: &Blueprint, world: &RegionObjects<'_, '_>) -> Vec<FileFault> {
+    let written = written_values(blueprint);
+    let is_derived = |value: &&Node| !written.contains(&scalar_text(value));
     let mut found = Vec::new();
     for object in objects_of_kind(world.files, "Pooler").chain(objects_of_kind(world.files, "ScheduledBackup")) {
         if let Some(name) = node_at(object.node, &["spec", "cluster", "name"]) {
             require_object(world, object, ("Cluster", name), &mut found);
         }
-        if let Some(time) =
-            node_at(object.node, &["spec", "schedule"]).filter(|time| scalar_text(time).split_whitespace().count() != 6)
+        if let Some(time) = node_at(object.node, &["spec", "schedule"])
+            .filter(is_derived)
+            .filter(|time| scalar_text(time).split_whitespace().count() != 6)
         {
             found.push(object_fault(
                 object,
@@ -81,10 +106,12 @@ pub(crate) fn find_missing_owners(world: &RegionObjects<'_, '_>) -> Vec<FileFaul
     for cluster in objects_of_kind(world.files, "Cluster") {
         let sources = list_at(cluster.node, &["spec", "externalClusters"]).filter_map(|entry| entry.get("plugin"));
         let plugins = list_at(cluster.node, &["spec", "plugins"]).chain(sources);
-        for name in plugins.filter_map(|plugin| node_at(plugin, &["parameters", "barmanObjectName"])) {
+        let stores = plugins.filter_map(|plugin| node_at(plugin, &["parameters", "barmanObjectName"]));
+        for name in stores.filter(is_derived) {
             require_object(world, cluster, ("ObjectStore", name), &mut found);
         }
         if let Some(class) = node_at(cluster.node, &["spec", "priorityClassName"])
+            .filter(is_derived)
             .filter(|name| !scalar_text(name).starts_with("system-"))
         {
             require_object(world, cluster, ("PriorityClass", class), &mut found);

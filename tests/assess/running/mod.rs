@@ -15,6 +15,7 @@ mod places;
 mod providers;
 mod report;
 mod sources;
+mod taken_over;
 mod unseen;
 mod uses;
 

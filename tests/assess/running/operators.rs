@@ -5,13 +5,13 @@ use serde_json::{Value, json};
 use super::{assess_dump, import_dump, with_dump};
 
 const BUCKET: &str = ", backup: {retentionPolicy: 30d, barmanObjectStore: {destinationPath: 's3://wal'}}";
-const CNPG: &str = "postgresql.cnpg.io/v1";
+pub(super) const CNPG: &str = "postgresql.cnpg.io/v1";
 
-fn object(version: &str, kind: &str, name: &str, rest: &str) -> String {
+pub(super) fn object(version: &str, kind: &str, name: &str, rest: &str) -> String {
     format!("---\napiVersion: {version}\nkind: {kind}\nmetadata: {{name: {name}, namespace: shop}}\n{rest}\n")
 }
 
-fn cluster(spec: &str) -> String {
+pub(super) fn cluster(spec: &str) -> String {
     object(
         CNPG,
         "Cluster",
@@ -20,7 +20,7 @@ fn cluster(spec: &str) -> String {
     )
 }
 
-fn schedule(spec: &str) -> String {
+pub(super) fn schedule(spec: &str) -> String {
     object(
         CNPG,
         "ScheduledBackup",
@@ -51,7 +51,7 @@ pub(super) fn caller(host: &str) -> String {
 }
 
 /// A pod on the only node of a zone.
-fn pod(name: &str, labels: &str, zone: &str, ready: &str) -> String {
+pub(super) fn pod(name: &str, labels: &str, zone: &str, ready: &str) -> String {
     format!(
         "---\napiVersion: v1\nkind: Node\n\
          metadata: {{name: n-{zone}, labels: {{topology.kubernetes.io/zone: {zone}}}}}\n\
@@ -61,7 +61,7 @@ fn pod(name: &str, labels: &str, zone: &str, ready: &str) -> String {
     )
 }
 
-fn member(number: u32, zone: &str, ready: &str) -> String {
+pub(super) fn member(number: u32, zone: &str, ready: &str) -> String {
     let role = if number == 2 { "primary" } else { "replica" };
     pod(
         &format!("db-{number}"),

@@ -1,7 +1,7 @@
 //! The effect of lost processes, nodes and zones on a declared store (X-MS-210).
 
 use super::members::{GroupLoss, MemberGroup, StoreHit, helper_losses};
-use super::times::{failover_loss, failover_time, has_helper, helper_return, sync_standbys};
+use super::times::{failover_loss, failover_time, has_helper, helper_return, response_time, sync_standbys};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Role, Term};
 use crate::assess::requirement::RecoveryResource::{Placement, Standby, Volume};
@@ -13,7 +13,7 @@ use crate::assess::scenarios::hit::Hit;
 use crate::assess::scenarios::rescheduling::replication_requirement;
 use crate::assess::scenarios::system::{StorePart, SystemPart};
 use crate::assess::scenarios::worst_case::tolerable_return;
-use crate::assess::scenarios::{managed, service};
+use crate::assess::scenarios::{commits, managed, restores, service};
 use crate::assess::survival::declared::{CopySearch, DECLARED};
 use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::time::{Bound, Time};
@@ -27,6 +27,8 @@ pub(crate) fn copy_search<'a>(store: &'a StorePart<'_>, fault: VolumeFault<'a>) 
     CopySearch {
         blueprint: store.blueprint,
         name: store.name(),
+        at: store.at.clone(),
+        item: store.item.clone(),
         store,
         fault,
         lost_zones: &[],
@@ -194,7 +196,7 @@ impl StoreFault<'_> {
             self.with_survivors()
         };
         if let Some(need) = self.lasting_obstacle(&effect) {
-            return Effect::new(self.responded().then(self.repair_step(need))).with_loss(effect.loss);
+            return Effect::new(response_time(self.store).then(self.repair_step(need))).with_loss(effect.loss);
         }
         Effect {
             is_certain: effect.is_certain && members.is_exact,
@@ -268,7 +270,7 @@ impl StoreFault<'_> {
             intact_data()
         };
         if let Some((need, is_certain)) = self.blocker(loses_primary) {
-            let waits = || Effect::new(self.responded().then(self.repair_step(need.clone()))).with_loss(loss);
+            let waits = || Effect::new(response_time(self.store).then(self.repair_step(need.clone()))).with_loss(loss);
             return Effect {
                 is_certain,
                 ..self.restart().unwrap_or_else(waits)
@@ -313,6 +315,9 @@ impl StoreFault<'_> {
         if !loses_primary {
             return None;
         }
+        if let Some(need) = self.failover_quorum_obstacle() {
+            return Some((need, true));
+        }
         if store.failover_mode() == Some(FailoverMode::None) {
             let reason = format!(
                 "{}, and nothing promotes a replica",
@@ -328,6 +333,31 @@ impl StoreFault<'_> {
             .iter()
             .chain(beside)
             .find_map(|it| Some((minority(it)?, it.is_exact && self.pods.is_none())))
+    }
+
+    /// With `failoverQuorum`, CloudNativePG promotes no standby that may lack commits (F-CN-122).
+    fn failover_quorum_obstacle(&self) -> Option<Requirement> {
+        let cluster = self.store.rendered_cluster()?;
+        // In strict mode the quorum does not shrink between two faults.
+        let lost = if self.store.strict {
+            self.members.lost
+        } else {
+            self.lost_at_once()
+        };
+        let has_quorum = cluster.blueprint.merged_cluster(&cluster).has_failover_quorum();
+        if !has_quorum || lost <= cluster.spec.synchronous_nodes as usize {
+            return None;
+        }
+        let at = commits::standby_count_field(&cluster);
+        let reason = format!(
+            "{}, and the operator promotes no standby that may lack commits",
+            self.members.clause
+        );
+        let fix = format!(
+            "run at most one instance in each {}, or raise `{at}`",
+            self.hit.domain()
+        );
+        Some(Standby.lost(&at, reason, fix))
     }
 
     fn shard_doubt(&self) -> Option<Requirement> {
@@ -353,10 +383,6 @@ impl StoreFault<'_> {
         });
         let sentinels = helper_losses(store, HelperRole::Sentinels, self.hit);
         sentinels.into_iter().filter_map(|it| it.doubt).chain(refusal).collect()
-    }
-
-    fn responded(&self) -> Derivation {
-        self.store.time_to_respond(self.store.symptom_alarm())
     }
 
     /// A written time for the repair stands in for what is lost.
@@ -436,8 +462,7 @@ impl StoreFault<'_> {
         let clause = &self.members.clause;
         let by_people = |what: &str| {
             let step = store.constant_term(constant::INTERVENTION);
-            self.responded()
-                .then(step.with_description(format!("{clause}, and the on-call engineer {what}")))
+            response_time(self.store).then(step.with_description(format!("{clause}, and the on-call engineer {what}")))
         };
         let is_operated = store.is_operated();
         let start = if is_operated {
@@ -469,10 +494,10 @@ impl StoreFault<'_> {
 
     fn restore(&self, need: Requirement) -> Effect {
         let store = self.store;
-        let (fault, lost_zones) = match self.hit.hit {
-            Hit::Zones(zones) => (VolumeFault::Zone, zones),
-            Hit::Nodes(_) | Hit::Primaries(_) => (VolumeFault::Node, &[][..]),
-        };
+        if let Some(cluster) = store.rendered_cluster() {
+            return restores::memberless_effect(&cluster, self.hit.hit, self.repair_step(need));
+        }
+        let (fault, lost_zones) = self.hit.hit.volume_fault();
         let (work, loss) = match (CopySearch {
             lost_zones,
             ..copy_search(store, fault)
@@ -499,8 +524,7 @@ impl StoreFault<'_> {
                 let what = format!("{}, because {}", work.what, need.reason);
                 work.with_description(what).into()
             });
-            self.responded()
-                .then(restore_or_repair(store, work, self.repair_step(need)))
+            response_time(self.store).then(restore_or_repair(store, work, self.repair_step(need)))
         };
         Effect::new(outage).with_loss(Derivation::from(loss))
     }

@@ -6,8 +6,9 @@ use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::RecoveryResource::Standby;
 use crate::assess::scenarios::hit::Hit;
 use crate::assess::scenarios::system::StorePart;
-use crate::assess::scenarios::{cloudnative, managed, postgres, redis, service};
+use crate::assess::scenarios::{cloudnative, commits, managed, redis, service};
 use crate::assess::survival::declared::{DECLARED, stated_or};
+use crate::assess::survival::standby::local_standby;
 use crate::assess::time::Time;
 use crate::blueprint::declared_stores::{FailoverMode, HelperRole, ReplicationMode, RunBy};
 use crate::blueprint::raw::ConsensusKind;
@@ -74,16 +75,21 @@ fn cnpg_failover(store: &StorePart<'_>, hit: Hit<'_>, operator: Option<Term>) ->
                 .fold(cloudnative::node_loss_detection(store).into(), Derivation::then)
         }
     };
-    let has_pool = has_helper(store, HelperRole::Proxy);
-    Derivation::then(
-        noticed,
-        cloudnative::promotion_time(store, None, sync_standbys(store) > 0, has_pool),
-    )
+    let cluster = store.rendered_cluster();
+    let delay = cluster.as_ref().map(cloudnative::failover_delay).unwrap_or_default();
+    let standby = cluster.as_deref().map(local_standby);
+    let has_pool = has_helper(store, HelperRole::Proxy) || cluster.is_some_and(|cluster| cluster.has_pool());
+    Derivation::then(noticed, delay).then(cloudnative::promotion_time(
+        store,
+        standby,
+        sync_standbys(store) > 0,
+        has_pool,
+    ))
 }
 
 fn patroni_failover(store: &StorePart<'_>) -> Derivation {
     let ttl = store.failover.detection.unwrap_or(PATRONI_TTL);
-    postgres::lease_expiry(ttl, PATRONI_LOOP, ConsensusKind::Kubernetes)
+    commits::lease_expiry(ttl, PATRONI_LOOP, ConsensusKind::Kubernetes)
         .with_input(&store.field_path("failover.detection"), ttl)
         .then(store.constant_term(constant::ELECTION))
         .then(store.constant_term(constant::PROMOTE))
@@ -130,9 +136,22 @@ fn manual_failover(store: &StorePart<'_>) -> Derivation {
     let default = store
         .constant_term(constant::INTERVENTION)
         .with_description(description);
-    let promotion = stated_or(default, &store.field_path("failover.time"), store.failover.time);
+    let mut promotion = stated_or(default, &store.field_path("failover.time"), store.failover.time);
+    if let Some(cluster) = store.rendered_cluster()
+        && let Some((field, value)) = store.blueprint.merged_cluster(&cluster).failover_obstacle()
+    {
+        promotion = promotion.with_input(&field, value);
+    }
 
-    store.time_to_respond(store.symptom_alarm()).then(promotion)
+    response_time(store).then(promotion)
+}
+
+/// Until somebody works on a store without a primary. Only a cluster that hagen renders has an alert of its own.
+pub(super) fn response_time(store: &StorePart<'_>) -> Derivation {
+    match store.rendered_cluster() {
+        Some(cluster) => store.time_to_respond(commits::leaderless_alarm(&cluster)),
+        None => store.time_to_respond(store.symptom_alarm()),
+    }
 }
 
 /// A failover as a single step, whose time the blueprint or the vendor states. It is unknown if neither does.
@@ -225,6 +244,9 @@ pub(super) fn failover_loss(store: &StorePart<'_>, lost: usize, keeps_majority: 
         .or(is_confirmed.then_some(DECLARED))
     {
         return Term::zero_time("a remaining instance has every acknowledged write", source).into();
+    }
+    if let Some(cluster) = store.rendered_cluster() {
+        return cloudnative::asynchronous_loss(&cluster);
     }
     let usual = store.constant_term(match store.run_by {
         Some(RunBy::CloudnativePg) => constant::OPERATOR_LAG,

@@ -9,10 +9,11 @@ use super::super::replication::lag_limit;
 use super::super::restore;
 use super::super::time::{format_seconds, longest_gap};
 use super::{
-    FLUSH, IN_RECOVERY, LAG, LAST_BACKUP, LEADERLESS_MINUTES, MonitoredCnpg, RECEIVES, REPLICA_MODE, UNFLUSHED, UNSENT,
-    cnpg_clusters,
+    CONNECTION_LABELS, FLUSH, IN_RECOVERY, LAG, LAST_BACKUP, LEADERLESS_MINUTES, MonitoredCnpg, RECEIVES, REPLICA_MODE,
+    UNFLUSHED, UNSENT, cnpg_clusters,
 };
 use crate::blueprint::cloudnative::REPLICATION;
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{Monitoring, PostgresBackup, Scenario, Severity};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Postgres, names};
@@ -67,7 +68,10 @@ fn standbys_missing_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .alert(
             "PostgresStandbysMissing",
             Severity::Warning,
-            format!("(count({} == 1) or vector(0)) < {wanted}", cluster.metric(RECEIVES)),
+            format!(
+                "(count({} == 1) or vector(0)) < {wanted}",
+                cluster.per_instance(RECEIVES)
+            ),
         )
         .for_minutes(5)
         .annotations(
@@ -147,8 +151,7 @@ fn inactive_slot_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .for_minutes(15)
         .annotations(
             format!("A replication slot of PostgreSQL {} has no reader", cluster.spec.name),
-            "The primary keeps WAL for {{ $labels.slot_name }}, up to max_slot_wal_keep_size. After that its reader \
-             needs the archive or a new copy.",
+            slot_consequence(cluster),
         )
         .threshold_reason("every slot of the primary has a reader")
         .test_fires(
@@ -160,12 +163,25 @@ fn inactive_slot_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .test_silent("a standby keeps a copy of a slot", with(1, 0))
 }
 
+fn slot_consequence(cluster: &MonitoredCnpg<'_>) -> &'static str {
+    let merged = cluster.context.blueprint.merged_cluster(cluster.spec);
+    let limit = cluster.spec.spec.parameters.get("max_slot_wal_keep_size");
+    if merged.keeps(KeptGroup::Settings) && limit.is_none_or(|size| size.0 == "-1") {
+        "The primary keeps WAL for {{ $labels.slot_name }} until its volume is full, because max_slot_wal_keep_size \
+         sets no limit."
+    } else {
+        "The primary keeps WAL for {{ $labels.slot_name }}, up to max_slot_wal_keep_size. After that its reader needs \
+         the archive or a new copy."
+    }
+}
+
 /// A region that is cut off has no row on the primary, so its absence for as long as the allowed lag counts, too.
 fn cross_region_lag_alert(cluster: &MonitoredCnpg<'_>, others: usize) -> AlertRule {
     let (limit, why) = lag_threshold(cluster, alert_timing::CROSS_REGION_LAG.name, Scenario::RegionLoss);
     let rows = cluster.region_connections(FLUSH);
     let diverged = cluster.diverged_regions();
     let window = Duration::from_secs(limit.secs().max(2 * cluster.context.monitoring.interval.secs())).go();
+    let recent = cluster.distinct_by(CONNECTION_LABELS, format!("last_over_time({rows}[{window}])"));
     let with = |count: usize, lag: u64| {
         let row = |at: usize| {
             cluster
@@ -187,7 +203,7 @@ fn cross_region_lag_alert(cluster: &MonitoredCnpg<'_>, others: usize) -> AlertRu
         concat_series(with(others, 0), backlog)
     };
     let expr = format!(
-        "max({rows}) > {}\nor\n(count(last_over_time({rows}[{window}])) or vector(0)) < {others}\n\
+        "max({rows}) > {}\nor\n(count({recent}) or vector(0)) < {others}\n\
          or\ncount({diverged})",
         format_seconds(limit)
     );
@@ -393,11 +409,16 @@ pub(crate) fn writer_count_alert(
         };
         regions.iter().zip(values).map(region_series).collect()
     };
+    let mut roles = scope.metric(IN_RECOVERY);
+    if blueprint.merged_cluster(cluster).is_existing() {
+        // A PodMonitor of the user's may scrape the instances too.
+        roles = format!("max by ({}, pod) ({roles})", names::REGION_LABEL);
+    }
     let seen = 2 * monitoring.interval.secs();
     let alert = AlertRule::new(
         "PostgresWriterCount",
         Severity::Critical,
-        format!("(count({} == 0) or vector(0)) != 1", scope.metric(IN_RECOVERY)),
+        format!("(count({roles} == 0) or vector(0)) != 1"),
     )
     .for_minutes(LEADERLESS_MINUTES + seen.div_ceil(60))
     .about(

@@ -29,7 +29,7 @@ pub(crate) fn member_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
 }
 
 fn leader_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
-    let roles = cluster.metric(IN_RECOVERY);
+    let roles = cluster.per_instance(IN_RECOVERY);
     let follows = cluster.metric(REPLICA_MODE);
     cluster
         .alert(
@@ -69,7 +69,7 @@ fn server_down_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .alert(
             "PostgresServerDown",
             Severity::Warning,
-            format!("(count({} == 1) or vector(0)) < {members}", cluster.metric(UP)),
+            format!("(count({} == 1) or vector(0)) < {members}", cluster.per_instance(UP)),
         )
         .for_minutes(5)
         .annotations(
@@ -94,7 +94,10 @@ fn sync_standby_alert(cluster: &MonitoredCnpg<'_>) -> Option<AlertRule> {
         Replication::SynchronousStrict => "Writes are blocked: every commit waits until a standby is back.",
         _ => "The primary goes on with fewer copies, or alone. If it fails now, confirmed writes may be lost.",
     };
-    let expr = format!("(count({} == 1) or vector(0)) < {wanted}", cluster.metric(RECEIVES));
+    let expr = format!(
+        "(count({} == 1) or vector(0)) < {wanted}",
+        cluster.per_instance(RECEIVES)
+    );
     let alert = cluster
         .alert("PostgresSynchronousStandbyMissing", Severity::Critical, expr)
         .for_minutes(LEADERLESS_MINUTES)
@@ -137,6 +140,11 @@ fn connections_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
     const SETTING: &str = "cnpg_pg_settings_setting";
     let scope = &cluster.scope;
     let most = scope.select(SETTING, &["name=\"max_connections\""]);
+    let open = if cluster.may_have_duplicates() {
+        format!("max by (pod) (sum by (pod, job) ({}))", scope.metric(OPEN))
+    } else {
+        format!("sum by (pod) ({})", scope.metric(OPEN))
+    };
     let with = |open: u64| {
         vec![
             constant_series(scope.series(OPEN, 0, &[("state", "idle")]), open),
@@ -147,10 +155,7 @@ fn connections_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .alert(
             "PostgresConnectionsHigh",
             Severity::Warning,
-            format!(
-                "sum by (pod) ({})\n/ on (pod)\nmax by (pod) ({most})\n> 0.95",
-                scope.metric(OPEN)
-            ),
+            format!("{open}\n/ on (pod)\nmax by (pod) ({most})\n> 0.95"),
         )
         .for_minutes(5)
         .annotations(
@@ -170,7 +175,10 @@ fn pool_alerts(cluster: &MonitoredCnpg<'_>) -> Vec<AlertRule> {
     let name = &cluster.spec.name;
     let scope = context.pool_scope(cluster.spec);
     let pools = scope.instance_count();
-    let running = format!("(count({} == 0) or vector(0))", scope.metric(FAILS));
+    let running = format!(
+        "(count({} == 0) or vector(0))",
+        cluster.distinct_by("pod", scope.metric(FAILS))
+    );
     let up = |count: usize| {
         (0..pools)
             .map(|at| constant_series(scope.series(FAILS, at, &[]), u8::from(at >= count)))

@@ -34,6 +34,8 @@ const UNSENT: &str = "cnpg_pg_stat_replication_sent_diff_bytes";
 const UNFLUSHED: &str = "cnpg_pg_stat_replication_flush_diff_bytes";
 pub(super) const LAST_BACKUP: &str = "barman_cloud_cloudnative_pg_io_last_available_backup_timestamp";
 pub(super) const OPERATOR_PODS: &str = "kube_deployment_status_replicas_available";
+/// The labels that tell the replication connections of a primary apart.
+const CONNECTION_LABELS: &str = "client_addr, client_port";
 /// The time without a primary before a page. Longer than a failover (F-CN-125).
 const LEADERLESS_MINUTES: u64 = alert_timing::CNPG_LEADER_MISSING.hold.minutes();
 
@@ -84,11 +86,19 @@ impl<'a> MonitoredCnpg<'a> {
 
     /// The flush lag of each region that streams from this one.
     pub(super) fn region_streams(&self) -> String {
-        format!("{} unless {}", self.region_connections(FLUSH), self.diverged_regions())
+        let streams = format!("{} unless {}", self.region_connections(FLUSH), self.diverged_regions());
+        self.distinct_by(CONNECTION_LABELS, streams)
     }
 
     /// The Deployments of the operator and its plugin.
     pub(super) fn operator_scope(&self) -> MetricScope {
+        if self.context.blueprint.lacks_operator_namespace(self.spec) {
+            // The names that the manifests and the charts give. Among all namespaces, `cnpg` alone would match Poolers.
+            let names = ".*(cnpg-controller-manager|cnpg-operator|cloudnative-pg|cloudnative-pg-operator|barman-cloud)";
+            return MetricScope::default()
+                .label_matches("deployment", names.to_owned())
+                .instance(&[("deployment", "barman-cloud")]);
+        }
         MetricScope::default()
             .label_eq("namespace", self.context.blueprint.operator_namespace())
             .label_matches("deployment", ".*(cnpg|cloudnative-pg|barman-cloud).*".to_owned())
@@ -104,6 +114,25 @@ impl<'a> MonitoredCnpg<'a> {
 
     pub(super) fn metric(&self, name: &str) -> String {
         self.scope.metric(name)
+    }
+
+    /// Whether a PodMonitor of the user's may scrape the instances too, so that every series exists twice.
+    fn may_have_duplicates(&self) -> bool {
+        self.context.blueprint.merged_cluster(self.spec).is_existing()
+    }
+
+    /// Leaves one series for each value of `labels`, so that they can be counted.
+    fn distinct_by(&self, labels: &str, series: String) -> String {
+        if self.may_have_duplicates() {
+            format!("max by ({labels}) ({series})")
+        } else {
+            series
+        }
+    }
+
+    /// A metric with one series for each instance.
+    pub(super) fn per_instance(&self, name: &str) -> String {
+        self.distinct_by("pod", self.metric(name))
     }
 
     /// A series for each member, with these values in turn; the last one for all further members.

@@ -61,7 +61,7 @@ fn in_writer_region(cluster: &MonitoredCnpg<'_>, mut panel: Panel) -> Panel {
 
 fn member_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
     let declared = cluster.scope.instance_count();
-    let primaries = format!("sum({} == bool 0)", cluster.metric(IN_RECOVERY));
+    let primaries = format!("sum({} == bool 0)", cluster.per_instance(IN_RECOVERY));
     let leaders = Panel::new("Leaders (of 1)", primaries, PanelUnit::Number, Goal::Exactly(1))
         .description("The members that take writes.")
         .runbook("PostgresLeaderMissing");
@@ -75,7 +75,7 @@ fn member_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
         .runbook("PostgresOperatorDown"),
         Panel::count(
             "Servers up",
-            format!("sum({})", cluster.metric(UP)),
+            format!("sum({})", cluster.per_instance(UP)),
             declared,
             declared.min(2),
         )
@@ -97,7 +97,7 @@ fn standby_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
     };
     let streaming = Panel::count(
         "Standbys streaming",
-        format!("sum({})", cluster.metric(RECEIVES)),
+        format!("sum({})", cluster.per_instance(RECEIVES)),
         local,
         needed,
     )

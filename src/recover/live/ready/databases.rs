@@ -1,8 +1,8 @@
 //! Whether each store can recover at all, and whether a database's fence would notice the promotion.
 
 use super::result::{ReadyResult, ReadyTopic};
+use crate::blueprint::Blueprint;
 use crate::blueprint::fence::SIDECAR;
-use crate::blueprint::{Blueprint, names};
 use crate::procedure::Procedure;
 use crate::recover::live::executor::{CheckResult, CommandExecutor};
 
@@ -35,7 +35,7 @@ pub(crate) fn judge_fences(
         .filter(|to| !to.is_primary());
     let mut results = Vec::new();
     for cluster in blueprint.postgres.iter().filter(|cluster| blueprint.has_fence(cluster)) {
-        let pool = format!("deployment/{}", names::postgres_pool(&cluster.name));
+        let pool = format!("deployment/{}", cluster.pool_object());
         let status = site.kubectl(&[
             "exec",
             &pool,

@@ -87,11 +87,15 @@ fn trust_statement(account: Account<'_>, region: &Region, subjects: &[String]) -
 
 /// The pods may use the replica too, so a failover needs no change in IAM. They can delete no version.
 fn bucket_grants(account: Account<'_>, store: &S3Store<'_>) -> Vec<Expr> {
-    let below = if store.prefix.is_empty() {
-        "*".to_owned()
-    } else {
-        format!("{}/*", store.prefix)
-    };
+    let mut keys = Vec::new();
+    for prefix in &store.prefixes {
+        let separator = if prefix.is_empty() { "" } else { "/" };
+        keys.extend(
+            store
+                .buckets()
+                .map(|bucket| format!("{}/{prefix}{separator}*", bucket_arn(bucket))),
+        );
+    }
     let objects = [
         "s3:GetObject",
         "s3:GetObjectVersion",
@@ -104,10 +108,7 @@ fn bucket_grants(account: Account<'_>, store: &S3Store<'_>) -> Vec<Expr> {
             &["s3:ListBucket", "s3:ListBucketVersions", "s3:GetBucketLocation"],
             store.buckets().map(bucket_arn),
         ),
-        allow_statement(
-            &objects,
-            store.buckets().map(|bucket| format!("{}/{below}", bucket_arn(bucket))),
-        ),
+        allow_statement(&objects, keys),
     ];
     let with_keys = store.buckets().filter(|_| store.has_key);
     all.extend(with_keys.map(|bucket| account.use_key(bucket, &["kms:Decrypt", "kms:GenerateDataKey"])));

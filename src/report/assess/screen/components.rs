@@ -254,7 +254,7 @@ fn describe_backup(loss: &Figure, origins: Option<&LocatedOrigins>) -> String {
         .requirements()
         .filter(|need| need.status == RequirementStatus::Lost);
     match (derivation.time.bound, source.map(|source| source.origin.last_success)) {
-        (Bound::Unbounded, _) if lost.any(|need| need.field.ends_with(".unusable")) => "unusable".to_owned(),
+        (Bound::Unbounded, _) if lost.any(|need| marks_unusable_backup(&need.field)) => "unusable".to_owned(),
         (Bound::Unbounded, _) => "none".to_owned(),
         (_, Some(Some(ago))) => format!("{} ago", Millis(ago.millis()).rounded(u64::div_ceil)),
         (Bound::Known, Some(None)) => "no run seen".to_owned(),
@@ -262,4 +262,9 @@ fn describe_backup(loss: &Figure, origins: Option<&LocatedOrigins>) -> String {
         (Bound::Known, None) => format!("≤ {} old", derivation.time.worst.rounded(u64::div_ceil)),
         (Bound::Unknown, _) => "unknown".to_owned(),
     }
+}
+
+/// Whether a field says that a backup exists, but cannot be restored.
+fn marks_unusable_backup(field: &str) -> bool {
+    field.ends_with(".unusable") || field.ends_with(".observed.failing") || field.contains(".scheduledBackup.")
 }

@@ -1,0 +1,77 @@
+//! How the `spec` of a CloudNativePG Cluster places and replicates its instances, in a manifest or in a blueprint.
+
+use super::node_selection::HOSTNAME;
+use super::scheduling::{MemberSpread, SchedulingFields, text};
+use super::tree::ObjectTree;
+use crate::document::Node;
+
+/// When a write is confirmed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StoreReplication {
+    Asynchronous,
+    /// After `standbys` have it. If `strict`, writes stop while there are fewer.
+    Synchronous {
+        standbys: u32,
+        strict: bool,
+    },
+}
+
+/// `None` if a count is no number, or if standbys outside the Cluster may confirm commits too.
+pub(crate) fn instance_replication(spec: &Node) -> Option<StoreReplication> {
+    let synchronous = spec.at("postgresql.synchronous");
+    if !synchronous.is_set() {
+        // The operator lowers the older `minSyncReplicas` to the standbys that are ready.
+        return Some(
+            match text(spec, "maxSyncReplicas").unwrap_or("0").parse::<u32>().ok()? {
+                0 => StoreReplication::Asynchronous,
+                standbys => StoreReplication::Synchronous {
+                    standbys,
+                    strict: false,
+                },
+            },
+        );
+    }
+
+    let lists_standbys = |key: &str| !synchronous.at(key).items().is_empty();
+    if lists_standbys("standbyNamesPre") || lists_standbys("standbyNamesPost") {
+        return None;
+    }
+    Some(StoreReplication::Synchronous {
+        standbys: synchronous.text("number").parse().ok()?,
+        strict: synchronous.text("dataDurability") != "preferred",
+    })
+}
+
+/// `has_own_rule` says whether `enablePodAntiAffinity` is on. By default that rule only prefers different nodes.
+pub(crate) fn instance_scheduling(spec: &Node, has_own_rule: bool) -> SchedulingFields<'_> {
+    let affinity = spec.at("affinity");
+    let key = text(affinity, "topologyKey").unwrap_or(HOSTNAME);
+    let strength = if affinity.text("podAntiAffinityType") == "required" {
+        MemberSpread::Required
+    } else {
+        MemberSpread::Preferred
+    };
+    SchedulingFields {
+        node_selector: affinity.get("nodeSelector"),
+        node_affinity: affinity.get("nodeAffinity"),
+        anti_affinity: affinity.get("additionalPodAntiAffinity"),
+        constraints: spec.at("topologySpreadConstraints").items().iter().collect(),
+        implied: Vec::from_iter(has_own_rule.then_some((key, strength))),
+        knows_plain_labels: false,
+    }
+}
+
+/// The operator's labels on the instances. An empty value is one that varies.
+pub(crate) const fn instance_labels(name: &str) -> [(&'static str, &str); 9] {
+    [
+        ("app.kubernetes.io/component", "database"),
+        ("app.kubernetes.io/instance", name),
+        ("app.kubernetes.io/managed-by", "cloudnative-pg"),
+        ("app.kubernetes.io/name", "postgresql"),
+        ("cnpg.io/cluster", name),
+        ("cnpg.io/instanceName", ""),
+        ("cnpg.io/instanceRole", ""),
+        ("cnpg.io/podRole", "instance"),
+        ("role", ""),
+    ]
+}
