@@ -44,7 +44,7 @@ pub(crate) fn await_restart_step(here: CnpgDatabase<'_>) -> RecoveryStep {
     let phase = here
         .get("jsonpath={.status.phase}")
         .into_check(Expect::Prints(healthy.into()), format!("the command prints {healthy}"));
-    RecoveryStep::new(
+    let step = RecoveryStep::new(
         database.step_id(StepKind::PgSettled),
         format!("Wait for the operator to restart {}", database.title()),
     )
@@ -65,7 +65,16 @@ pub(crate) fn await_restart_step(here: CnpgDatabase<'_>) -> RecoveryStep {
     )
     .with_estimate(times::pod_start_time(database.member_count() as u64).then(times::promotion_time(database.cluster)))
     .cause_with_command("See what the operator is waiting for.", here.phase_command())
-    .non_blocking()
+    .non_blocking();
+    if !database.merged().has_supervised_updates() {
+        return step;
+    }
+
+    step.cause(format!(
+        "The Cluster has primaryUpdateStrategy: supervised, so the operator does not restart the primary. When its \
+         phase is \"Waiting for user action\", switch over with kubectl cnpg promote {} INSTANCE.",
+        database.cluster.object()
+    ))
 }
 
 /// Starts a full backup.

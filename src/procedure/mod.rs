@@ -19,6 +19,7 @@ pub(crate) mod restore;
 pub(crate) mod site;
 pub(crate) mod step;
 pub(crate) mod step_id;
+pub(crate) mod taken_over;
 pub(crate) mod watched;
 
 mod archive;
@@ -117,6 +118,7 @@ impl Procedure {
             missing: briefing::project_warning(&builder)
                 .into_iter()
                 .chain(guided::context_warning(&builder))
+                .chain(taken_over::list_warnings(&builder))
                 .collect(),
             forecast: None,
             gitops: blueprint.spec.operations.gitops.clone(),

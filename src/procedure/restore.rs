@@ -133,7 +133,7 @@ pub(super) fn add_source_step(builder: &mut ProcedureBuilder<'_>, here: SiteData
         return;
     }
     let stage = restoring_stage(here.site);
-    let archive = cluster.server_name(&cluster.primary_region);
+    let archive = here.merged().server_name(&cluster.primary_region);
 
     // The script reads the ObjectStore. The Cluster must not exist yet, or the operator would begin the restore.
     let labels = waves::database_selector(cluster);
@@ -210,7 +210,7 @@ pub(super) fn restore_step(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_
 }
 
 /// The clusters that a recovery from the loss of a region starts from their backups.
-fn restored_clusters<'a>(blueprint: &'a Blueprint, intent: &Intent) -> impl Iterator<Item = &'a Postgres> {
+pub(super) fn restored_clusters<'a>(blueprint: &'a Blueprint, intent: &Intent) -> impl Iterator<Item = &'a Postgres> {
     let survivor = intent.to.as_ref().and_then(|name| blueprint.region(name));
     let has_no_copy = move |cluster: &Postgres| survivor.and_then(|region| cluster.role(region)).is_none();
     blueprint

@@ -9,6 +9,8 @@ use super::patroni::drill::Drill;
 use super::{Engine, TemplateError};
 use crate::assess::guided::is_replaceable;
 use crate::blueprint::cloudnative::CLUSTER_LABEL;
+use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::raw::ConsensusKind;
 use crate::blueprint::{Blueprint, Postgres, Region, names};
 use crate::plan::versions::OutsideProgram;
@@ -134,6 +136,21 @@ struct CnpgRestore {
     manifest: String,
     manager: &'static str,
     sidecar: String,
+    /// The names of the ObjectStore, and of the ServiceAccount of the instances.
+    store: String,
+    account: String,
+    /// The image catalog, as `kind/name`.
+    catalog: Option<String>,
+    /// The image that reads WAL files if neither the blueprint nor a live Cluster names one.
+    client_image: String,
+    /// The names of the cluster's archives in generation 0. Empty if no other Cluster can share their path.
+    own_stems: Vec<String>,
+    /// The start of that name in a region that the blueprint does not know.
+    stem_prefix: String,
+    /// Those of `places` to which more than one database may have archived.
+    unguarded_places: Vec<String>,
+    keeps_pods: bool,
+    is_supervised: bool,
 }
 
 /// `None` unless the procedure is a restore. `id` names the objects of this plan.
@@ -260,11 +277,23 @@ fn cnpg_objects(
         members: format!("--selector={CLUSTER_LABEL}={object},cnpg.io/podRole=instance"),
         claims: format!("--selector={CLUSTER_LABEL}={object}"),
         pools: pool_objects(cluster, "poolers.postgresql.cnpg.io"),
-        schedules: vec![format!("scheduledbackups.postgresql.cnpg.io/{object}")],
+        schedules: vec![format!(
+            "scheduledbackups.postgresql.cnpg.io/{}",
+            merged.scheduled_backup()
+        )],
         place: merged.server_name_in(region, generation),
         copy: cluster.restored_object(),
         directory: format!("{stage}/{}", cluster.operator_directory(&here.name)),
         cnpg: Some(CnpgRestore {
+            store: merged.object_store(),
+            account: merged.service_account(),
+            catalog: image_catalog(merged),
+            client_image: blueprint.required_image_in(here, cluster.client_image().as_ref()),
+            own_stems: own_stems(blueprint, merged),
+            stem_prefix: merged.server_name_in("", 0),
+            unguarded_places: unguarded_places(merged, &places),
+            keeps_pods: merged.keeps(KeptGroup::Pods),
+            is_supervised: merged.has_supervised_updates(),
             places,
             next_place: merged.server_name_in(region, generation + 1),
             generation,
@@ -276,6 +305,36 @@ fn cnpg_objects(
             ),
         }),
         ..ManagerObjects::default()
+    }
+}
+
+fn image_catalog(merged: MergedCluster<'_>) -> Option<String> {
+    let catalog = merged.block.spec.field("imageCatalogRef");
+    let kind = catalog["kind"].as_str()?.to_lowercase();
+    Some(format!("{kind}s.postgresql.cnpg.io/{}", catalog["name"].as_str()?))
+}
+
+fn own_stems(blueprint: &Blueprint, merged: MergedCluster<'_>) -> Vec<String> {
+    // The default path ends in the Cluster's name.
+    if merged.archive.path.is_none() {
+        return Vec::new();
+    }
+    let regions = blueprint.regions.iter().map(|region| &region.name);
+    regions
+        .chain(blueprint.spec.lost_regions.keys())
+        .chain(blueprint.spec.reserve_regions.keys())
+        .map(|region| merged.server_name_in(region, 0))
+        .collect()
+}
+
+fn unguarded_places(merged: MergedCluster<'_>, places: &[String]) -> Vec<String> {
+    if merged.accepts_used_archive() {
+        return places.to_vec();
+    }
+    // A restore removes the annotation, so an imported Cluster may have had it in the archive that an undo reads.
+    match places.split_last() {
+        Some((_, earlier)) if merged.keeps(KeptGroup::Settings) => earlier.to_vec(),
+        _ => Vec::new(),
     }
 }
 

@@ -12,7 +12,8 @@ use super::{
     manifest, terraform, yaml,
 };
 use crate::blueprint::cloudnative::{EVERY_MEMBER, FENCED};
-use crate::blueprint::{StoppedRegion, names};
+use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::{Blueprint, StoppedRegion, names};
 use crate::document::{self, Source, plain};
 use crate::path;
 use crate::plan::{Plan, RegionPlan};
@@ -70,7 +71,7 @@ pub(super) fn render_region(
         .collect::<Result<Vec<_>, _>>()?;
     for artifact in &mut artifacts {
         if artifact.kind == ArtifactKind::Kubernetes {
-            artifact.text = stop_objects(artifact);
+            artifact.text = stop_objects(&stopped.former, artifact);
         }
         rules.stamp_objects(artifact);
         epoch::stamp_epoch(&guarded, artifact);
@@ -116,12 +117,13 @@ fn render_readme(region_plan: &RegionPlan<'_>, files: &[Job], renderer: Renderer
 }
 
 /// It works on rendered objects, so that it covers adopted workloads and replaced templates too.
-fn stop_objects(artifact: &Artifact) -> String {
+fn stop_objects(former: &Blueprint, artifact: &Artifact) -> String {
     let mut text = String::new();
     for object in manifest::split_documents(&artifact.text).filter(|it| it.kind() != "HorizontalPodAutoscaler") {
         let (nodes, _) = document::yaml::parse_foreign(&Source::new(&artifact.path, object.text().to_owned()), 0);
         match nodes.first().map(plain::json).and_then(stopped_object) {
-            Some(stopped) => {
+            Some(mut stopped) => {
+                omit_kept_bootstrap(former, &mut stopped);
                 text.push_str("---\n# Stopped, because this region is given up.\n");
                 text.push_str(&yaml::document(&stopped));
             }
@@ -129,6 +131,18 @@ fn stop_objects(artifact: &Artifact) -> String {
         }
     }
     text
+}
+
+/// A recovery changes the bootstrap method of an imported Cluster, but its former field manager may still own the old
+/// method. The operator would refuse a Cluster with both, and the lost primary would not be fenced.
+fn omit_kept_bootstrap(former: &Blueprint, object: &mut Value) {
+    let is_imported = former
+        .cnpg_clusters()
+        .filter(|cluster| object["kind"] == "Cluster" && object["metadata"]["name"] == cluster.object())
+        .any(|cluster| former.merged_cluster(cluster).keeps(KeptGroup::Settings));
+    if is_imported && let Some(spec) = object["spec"].as_object_mut() {
+        spec.shift_remove("bootstrap");
+    }
 }
 
 /// `None` if the object stays as it is.

@@ -24,6 +24,7 @@ mod runs;
 #[cfg(unix)]
 mod stale;
 mod stopped;
+mod taken_over;
 mod volumes;
 
 use serde_json::Value;

@@ -5,7 +5,7 @@ use std::process::Command;
 use crate::support::{RunResult, Shell};
 
 /// Plans a restore to the second 1772460300.
-fn plan(shell: Shell) -> Shell {
+pub(super) fn plan(shell: Shell) -> Shell {
     shell
         .run("recover plan b.yaml --restore postgres.main -o dr --at 2026-03-02T14:05:00Z")
         .exits(0);
@@ -13,7 +13,7 @@ fn plan(shell: Shell) -> Shell {
 }
 
 /// Runs the commands with the script's functions, instead of a step.
-fn run_with_functions(shell: &Shell, commands: &str) -> RunResult {
+pub(super) fn run_with_functions(shell: &Shell, commands: &str) -> RunResult {
     let script = shell.read("dr/steps/restore.sh");
     let (functions, _) = script.rsplit_once("\ncase $#:$1 in").unwrap();
     shell.write("dr/steps/test.sh", &format!("{functions}\nwork=.\n{commands}\n"));

@@ -206,7 +206,10 @@ impl CnpgDatabase<'_> {
             self.0.cluster.object()
         );
         // Only a new ScheduledBackup backs up at once.
-        let schedule = format!("scheduledbackups.postgresql.cnpg.io/{}", self.0.cluster.object());
+        let schedule = format!(
+            "scheduledbackups.postgresql.cnpg.io/{}",
+            self.0.merged().scheduled_backup()
+        );
         let kubectl = |words: &[&str]| self.0.site.kubectl(words).shell_line();
         let list = kubectl(&[
             "get",

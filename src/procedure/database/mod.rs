@@ -8,6 +8,7 @@ use super::call::{CommandCall, Expect, Members, POD, StepCheck};
 use super::site::RecoverySite;
 use super::step_id::{StepId, StepKind};
 use crate::assess::region::{SILENCE, UNHEARD};
+use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::{Blueprint, Postgres, PostgresRuntime, names};
 
 /// A cluster at a site.
@@ -19,6 +20,10 @@ pub(crate) struct SiteDatabase<'a> {
 }
 
 impl<'a> SiteDatabase<'a> {
+    pub(crate) fn merged(self) -> MergedCluster<'a> {
+        self.blueprint.merged_cluster(self.cluster)
+    }
+
     /// The CloudNativePG commands, or `None` under Patroni.
     pub(crate) fn as_cnpg(self) -> Option<CnpgDatabase<'a>> {
         match self.cluster.runtime() {

@@ -118,7 +118,10 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
     }
     let cluster = steps.here.cluster;
     let reader = if cluster.uses_cnpg() {
-        format!("objectstores.barmancloud.cnpg.io/{}", cluster.object())
+        format!(
+            "objectstores.barmancloud.cnpg.io/{}",
+            steps.here.merged().object_store()
+        )
     } else {
         format!("cronjob/{}", names::postgres_backup(&cluster.name, "look"))
     };

@@ -177,6 +177,12 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
             "The restored database has the passwords from the restored point in time. Set the role's password to the \
              current value in its Secret.",
         );
+    if here.merged().is_existing() {
+        pool = pool.cause(
+            "The test logs in from a database pod. If your own pg_hba rules or NetworkPolicies refuse that, or the \
+             services use another login, overrule the check.",
+        );
+    }
     pool.actions.insert(0, StepAction::Run(policies));
     steps.add_timed(RestoreWork::Pool, pool);
 

@@ -81,7 +81,12 @@ impl RestoreSteps<'_, '_> {
 
     /// The label of every object of the database.
     pub(super) fn own_label(&self) -> String {
-        format!("{}={}", names::INSTANCE, self.here.cluster.object())
+        let label = format!("{}={}", names::INSTANCE, self.here.cluster.object());
+        if self.here.cluster.spec.cluster_id().is_none() {
+            return label;
+        }
+        // An imported service may have the same label, such as the name of a Helm release that installed both.
+        format!("{label},{} notin (service)", names::COMPONENT)
     }
 
     pub(super) fn create_missing(&self, tree: &str, labels: Option<&str>) -> CommandCall {

@@ -2,6 +2,7 @@
 
 use super::runs_store;
 use crate::assess::{Estimate, region as times};
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::CrossRegionMode;
 use crate::plan::RegionPlan;
 use crate::procedure::builder::ProcedureBuilder;
@@ -253,7 +254,8 @@ fn catch_up_step(standby: SiteDatabase<'_>, source: SiteDatabase<'_>) -> Recover
 fn check_zone_spread(database: SiteDatabase<'_>) -> Option<StepCheck> {
     let site = database.site;
     let zones = database.member_count().min(site.zones.len());
-    if zones == 0 {
+    // hagen does not spread the instances of a Cluster that keeps its own placement.
+    if zones == 0 || database.merged().keeps(KeptGroup::Pods) {
         return None;
     }
 

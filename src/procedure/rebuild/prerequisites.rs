@@ -155,7 +155,12 @@ fn no_old_data_step(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> Reco
         .superseded_by([StepKind::NewBase])
         .cause(cause);
     for cluster in blueprint.cnpg_clusters() {
-        let (advice, delete) = CnpgDatabase(builder.database(cluster, site)).start_over();
+        let database = CnpgDatabase(builder.database(cluster, site));
+        // The PVCs of a Cluster that was taken over may lack the system's label.
+        if blueprint.merged_cluster(cluster).is_existing() {
+            step = step.after([waves::has_no_volumes(site, &database.volume_selector())]);
+        }
+        let (advice, delete) = database.start_over();
         step = step.cause_with_command(advice, delete);
     }
     RecoveryStep { strict: true, ..step }

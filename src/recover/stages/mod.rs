@@ -13,6 +13,7 @@ mod names;
 mod patch;
 mod region;
 mod stores;
+mod taken_over;
 #[cfg(test)]
 mod tests;
 
@@ -180,7 +181,7 @@ fn stage_environment(
 /// The fields of a blueprint in a stage.
 ///
 /// Every stage starts from the blueprint before the recovery, not from the previous stage, and first raises the epoch.
-/// The restore of one database then changes only backup settings. Any other recovery promotes the target region, marks
+/// The restore of one database then changes only that database. Any other recovery promotes the target region, marks
 /// the lost region as lost or replaces it, and moves the datastores of `stores`. The promotion must come first: a new
 /// region copies the entry of the lost region, and would otherwise become a second primary region.
 fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mut Notes) -> Result<Value, String> {
@@ -237,6 +238,9 @@ fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mu
     declared::move_stores(&mut edit, intent, stage);
     if !keeps_primary_region {
         declared::forget_places(&mut edit);
+        for cluster in blueprint.cnpg_clusters() {
+            taken_over::forget_first_cluster(&mut edit, cluster);
+        }
     }
 
     // The edits above set restore fields for databases that start from backups. If the fields stayed, a database that

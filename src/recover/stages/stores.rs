@@ -72,6 +72,7 @@ fn start_from_backups(edit: &mut StageEditor<'_>, cluster: &Postgres) -> bool {
     };
     let at = format!("postgres.{}.backup", cluster.name);
     if cluster.uses_cnpg() {
+        super::taken_over::request_new_volumes(edit, cluster);
         edit.set_derived(
             &format!("{at}.restoreRegion"),
             cluster.primary_region.as_str(),
@@ -97,7 +98,11 @@ pub(super) fn begin_generation(edit: &mut StageEditor<'_>, name: &str) {
     let cluster = blueprint
         .postgres(name)
         .filter(|cluster| cluster.uses_cnpg() && is_replaceable(blueprint, cluster));
-    if let Some(backup) = cluster.and_then(|cluster| cluster.spec.backup.as_ref()) {
+    if let Some(cluster) = cluster
+        && let Some(backup) = &cluster.spec.backup
+    {
+        super::taken_over::forget_first_cluster(edit, cluster);
+        super::taken_over::request_new_volumes(edit, cluster);
         let why = "after a replacement, new backups go to a new path; the old backups are kept";
         edit.set_derived(
             &format!("postgres.{name}.backup.generation"),

@@ -123,6 +123,7 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
     {
         new.balancer = Some(name.trim().trim_end_matches('.').to_lowercase());
     }
+    super::target::require_images(blueprint, &intent)?;
     let mut overlays = stages::build_overlays(&loaded, &intent).map_err(Failure::new)?;
     if blueprint.is_run_by_providers() {
         // Its steps work on the deployed tree.

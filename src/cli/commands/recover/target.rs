@@ -1,11 +1,13 @@
-//! Checks the values of `--restore` and `--at`.
+//! Checks the values of `--restore` and `--at`, and that a database can be restored.
 
 use chrono::{DateTime, FixedOffset, SubsecRound};
 
 use crate::blueprint::{Blueprint, Postgres};
 use crate::cli::Failure;
 use crate::env::clock;
-use crate::procedure::intent::{RestoreMoment, RestoreTarget};
+use crate::kubernetes::tree::array_or_empty;
+use crate::procedure::intent::{Intent, RestoreMoment, RestoreTarget};
+use crate::procedure::taken_over::restored_without_image;
 use crate::render::{datastore_restore_runbook, general_restore_runbook};
 
 pub(super) fn parse_target(blueprint: &Blueprint, store: &str, at: &str) -> Result<RestoreTarget, Failure> {
@@ -34,6 +36,7 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
         ))
         .hint(format!("follow runbooks/{page}.md in the rendered output")));
     }
+    refuse_other_backups(blueprint, cluster)?;
     if cluster.spec.backup.is_none() {
         return Err(Failure::new(format!(
             "postgres.{name} has no `backup`, so there is nothing to restore from"
@@ -41,6 +44,51 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
         .hint("take a snapshot of its volumes before anybody tries a repair"));
     }
     Ok(cluster)
+}
+
+/// Refuses a Cluster whose backups are set up in its `kubernetes` block, where hagen cannot read them.
+fn refuse_other_backups(blueprint: &Blueprint, cluster: &Postgres) -> Result<(), Failure> {
+    let spec = &blueprint.merged_cluster(cluster).block.spec;
+    let name = &cluster.name;
+    let lacks_backup = cluster.spec.backup.is_none();
+
+    // A plugin may take backups without `isWALArchiver`. Beside `backup`, such a plugin does not hinder the restore.
+    let plugin = array_or_empty(spec.field("plugins"))
+        .iter()
+        .filter(|plugin| plugin["enabled"] != false)
+        .find(|plugin| lacks_backup || plugin["isWALArchiver"] == true);
+    let method = if let Some(plugin) = plugin.and_then(|plugin| plugin["name"].as_str()) {
+        format!("the plugin {}", plugin.escape_debug())
+    } else if lacks_backup && spec.at("backup.volumeSnapshot").is_object() {
+        "volume snapshots".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(Failure::new(format!(
+        "postgres.{name} uses {method}, but a guided restore reads only the Barman archive of `backup`"
+    ))
+    .hint(format!(
+        "restore your own backups into a new Cluster with `bootstrap.recovery`; for later restores, archive with \
+         `postgres.{name}.backup` instead"
+    )))
+}
+
+/// Refuses a recovery that would restore a database into the operator's default image.
+pub(super) fn require_images(blueprint: &Blueprint, intent: &Intent) -> Result<(), Failure> {
+    let Some(cluster) = restored_without_image(blueprint, intent).into_iter().next() else {
+        return Ok(());
+    };
+    let name = &cluster.name;
+    Err(Failure::new(format!(
+        "postgres.{name} names no image, and the operator's default image may have another major version than the \
+         backups"
+    ))
+    .hint(format!(
+        "set `postgres.{name}.image` and `version` to what the instances ran; `kubectl --namespace {} get \
+         clusters.postgresql.cnpg.io/{} --output=jsonpath={{.status.image}}` prints the image",
+        blueprint.namespace,
+        cluster.object()
+    )))
 }
 
 /// What to do if `store` is not a PostgreSQL cluster. The hint names only a runbook that this blueprint has.

@@ -4,7 +4,7 @@
 //! limit on that command would also cut off a slow download, which PostgreSQL takes for the end of the WAL. So only a
 //! probe has a limit, and every repository that answers it is still read to its end.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::SiteDatabase;
 use super::cnpg::CnpgDatabase;
@@ -17,6 +17,8 @@ const PROBE_BARMAN: &str = include_str!("probe-barman.sh");
 const END_FETCHES: &str = include_str!("end-fetches.sh");
 /// The seconds that `END_FETCHES` may take.
 const ENDING: u64 = 90;
+/// The operator owns `restore_command`, but an unknown flag makes it fail at once (F-RC-11).
+const UNKNOWN_FLAG: &str = "--hagen-archive-does-not-answer";
 
 /// Joins scripts to one line without comments, because a page prints a command in one line.
 fn join_scripts(scripts: &[&str]) -> String {
@@ -38,10 +40,8 @@ fn join_scripts(scripts: &[&str]) -> String {
     terminated.collect::<Vec<_>>().join(" ")
 }
 
-/// The patch of an ObjectStore. The operator owns `restore_command`, but an unknown flag makes it fail at once
-/// (F-RC-11).
-fn store_patch(is_left_out: bool) -> String {
-    let flags = is_left_out.then_some(["--hagen-archive-does-not-answer"]);
+/// The patch of an ObjectStore that sets the flags with which Barman fetches WAL.
+fn store_patch(flags: &Value) -> String {
     json!({"spec": {"configuration": {"wal": {"restoreAdditionalCommandArgs": flags}}}}).to_string()
 }
 
@@ -78,7 +78,16 @@ impl<'a> SiteArchives<'a> {
     }
 
     pub(crate) fn object_store(&self) -> String {
-        format!("objectstores.barmancloud.cnpg.io/{}", self.database.cluster.object())
+        format!(
+            "objectstores.barmancloud.cnpg.io/{}",
+            self.database.merged().object_store()
+        )
+    }
+
+    /// Puts back the flags of the blueprint, which usually has none.
+    fn undoing_patch(&self) -> String {
+        let written = &self.database.merged().block.object_store.spec;
+        store_patch(written.at("configuration.wal.restoreAdditionalCommandArgs"))
     }
 
     fn patch_store(&self, patch: &str) -> CommandCall {
@@ -96,7 +105,7 @@ impl<'a> SiteArchives<'a> {
         }
         let choose = format!(
             "if [ \"$(probe)\" = Unavailable ]; then echo {:?}; else echo {{}}; fi",
-            store_patch(true)
+            store_patch(&json!([UNKNOWN_FLAG]))
         );
         self.patch_store("--patch-file=/dev/stdin")
             .piped_from(self.run_scripts(&[PROBE_BARMAN, &choose]))
@@ -136,7 +145,7 @@ impl<'a> SiteArchives<'a> {
     /// Makes the members read every archive again.
     pub(crate) fn undo_command(&self) -> CommandCall {
         match self.database.as_cnpg() {
-            Some(_) => self.patch_store(&format!("--patch={}", store_patch(false))),
+            Some(_) => self.patch_store(&format!("--patch={}", self.undoing_patch())),
             None => self
                 .database
                 .edit_config(&["postgresql.parameters.restore_command=null".to_owned()]),
@@ -150,7 +159,7 @@ impl<'a> SiteArchives<'a> {
                 "go-template={{{{$patch := \"{{}}\"}}}}{{{{range .status.conditions}}}}{{{{if and (eq .type \
                  \"ContinuousArchiving\") (eq .status \"True\")}}}}{{{{$patch = {:?}}}}}{{{{end}}}}{{{{end}}}}\
                  {{{{$patch}}}}",
-                store_patch(false)
+                self.undoing_patch()
             );
             self.patch_store("--patch-file=/dev/stdin")
                 .piped_from(cnpg.get(&template))

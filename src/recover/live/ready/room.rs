@@ -9,6 +9,7 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use super::result::{ReadyResult, ReadyTopic};
+use crate::blueprint::cloudnative::RESTORE_SOURCE;
 use crate::knowledge::quantities::kubernetes_quantity;
 use crate::kubernetes::node_selection::NodeSelection;
 use crate::kubernetes::requests::{pod_amount, quantity};
@@ -125,8 +126,8 @@ fn list_demands(staged: &[Value], running: &[Value]) -> Vec<PodDemand> {
                 spec["replicas"].as_i64().or_else(|| least.get(name).copied()),
                 spec["template"]["spec"].clone(),
             ),
-            // Any other Cluster runs already, as a standby.
-            "Cluster" if spec["bootstrap"]["recovery"].is_object() && spec["replica"].is_null() => {
+            // Any other Cluster runs already, even if it was once restored.
+            "Cluster" if spec["bootstrap"]["recovery"]["source"] == RESTORE_SOURCE && spec["replica"].is_null() => {
                 let mut pod = json!({"containers": [{"resources": spec["resources"]}]});
                 for key in ["nodeSelector", "tolerations"] {
                     pod[key] = spec["affinity"][key].clone();
