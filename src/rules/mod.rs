@@ -9,6 +9,7 @@ pub mod baseline;
 pub mod elsewhere;
 mod evidence;
 mod level;
+mod merged_clusters;
 pub mod policy;
 mod rego_ids;
 pub mod rendered;

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
+use super::merged_clusters::{check_merged_clusters, is_below};
 use super::{check_rendered, find};
 use crate::blueprint::{Blueprint, Service};
 use crate::diagnostics::{Diagnostic, Label, Place};
@@ -37,6 +38,7 @@ pub(crate) fn check_owned(
     known: &[Diagnostic],
     foreign: bool,
 ) -> Vec<Diagnostic> {
+    let of_clusters = check_merged_clusters(blueprint, document, &set, known);
     let wanted = |artifact: &Artifact| is_checked_kind(artifact.kind) && (foreign || !is_copied(artifact, &set));
     let wanted: Vec<bool> = set.values().map(wanted).collect();
     let mut read: Vec<Artifact> = set
@@ -69,6 +71,12 @@ pub(crate) fn check_owned(
         {
             continue;
         }
+        if of_clusters
+            .iter()
+            .any(|other| is_repeated_in(at.artifact, &found, other))
+        {
+            continue;
+        }
         let key = (found.id.clone(), cause.to_string(), found.title.clone());
         match seen.get_mut(&key) {
             Some((_, more)) => *more += 1,
@@ -86,7 +94,14 @@ pub(crate) fn check_owned(
         };
         findings[finding].primary.text.push_str(&format!(", and {files}"));
     }
+    findings.extend(of_clusters);
     findings
+}
+
+/// Whether a finding in a file repeats a finding at one of the fields that the file comes from.
+fn is_repeated_in(artifact: &Artifact, found: &Diagnostic, other: &Diagnostic) -> bool {
+    let mut origins = artifact.origins.iter();
+    other.id == found.id && other.title == found.title && origins.any(|origin| is_below(other, origin))
 }
 
 /// Reads the files of one region at a time, with the global ones: a tree takes several times the memory of its text.

@@ -43,6 +43,8 @@ pub struct View<'a> {
     /// Kept here because the released signature of a rule has no other output than plain diagnostics.
     literal: Mutex<SideTable<()>>,
     is_hand_written: bool,
+    /// Whether a blueprint says that the nodes are in several zones.
+    pub(super) has_zones: bool,
 }
 
 impl<'a> View<'a> {
@@ -62,6 +64,7 @@ impl<'a> View<'a> {
             scripts: OnceLock::new(),
             literal: Mutex::default(),
             is_hand_written: false,
+            has_zones: false,
         }
     }
 
@@ -71,6 +74,10 @@ impl<'a> View<'a> {
             is_hand_written: true,
             ..Self::new(files)
         }
+    }
+
+    pub(super) fn with_zones(self, has_zones: bool) -> Self {
+        Self { has_zones, ..self }
     }
 
     pub(super) const fn is_hand_written(&self) -> bool {

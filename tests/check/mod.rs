@@ -28,6 +28,7 @@ mod related_settings;
 mod reports;
 mod rules;
 mod schemas;
+mod taken_over;
 mod terraform;
 mod wiring;
 mod workloads;

@@ -26,6 +26,7 @@
 //! # Source
 //! F-DN-02: Route 53, how it determines whether an endpoint is healthy.
 
+use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::raw::Ingress;
 use crate::document::Path;
 use crate::rules::kubernetes::objects::{Object, list_at, node_at, objects_of_kind, text_at};
@@ -54,6 +55,16 @@ const ALERTS: [&str; 3] = [
     "KeptCertificateExpiresSoon",
     "StoreCertificateExpiresSoon",
 ];
+
+/// The field that gives a Cluster a server certificate of the user's own.
+fn custom_certificate_field(merged: MergedCluster<'_>) -> Option<Path> {
+    let at = path!["postgres", merged.cluster.name];
+    if merged.block.spec.at("certificates.serverTLSSecret").is_string() {
+        return Some(at.key("kubernetes").key("spec").key("certificates"));
+    }
+    let tls = merged.cluster.spec.tls.as_ref()?;
+    tls.secret.is_some().then(|| at.key("tls"))
+}
 
 fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(monitoring) = blueprint.spec.prometheus() else {
@@ -98,20 +109,17 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
         }
     }
     // The operator renews its own certificates, and blackbox_exporter does not speak the protocol of PostgreSQL.
-    let has_custom_certificate =
-        |cluster: &&crate::blueprint::Postgres| cluster.spec.tls.as_ref().is_some_and(|tls| tls.secret.is_some());
-    for cluster in blueprint
-        .cnpg_clusters()
-        .filter(has_custom_certificate)
-        .filter(|_| !has_issuer)
-    {
+    for cluster in blueprint.cnpg_clusters().filter(|_| !has_issuer) {
+        let Some(at) = custom_certificate_field(blueprint.merged_cluster(cluster)) else {
+            continue;
+        };
         let title = format!(
             "no alert fires before the certificate of PostgreSQL `{}` expires",
             cluster.name
         );
         let fix = "let cert-manager manage it, and name its issuer in `edge.tls.issuer`; or monitor its expiry \
                    elsewhere and waive this finding";
-        findings.push(expiry_finding(path!["postgres", cluster.name, "tls"], &title).fix(fix));
+        findings.push(expiry_finding(at, &title).fix(fix));
     }
     for redis in blueprint
         .redis

@@ -7,6 +7,7 @@ mod annotation_in_another_unit;
 mod backups_are_not_watched;
 mod certificate_ends_unnoticed;
 mod critical_alerts_page_nobody;
+mod database_metrics_are_disabled;
 mod error_rate_that_is_no_share;
 mod exporter_gone_looks_healthy;
 mod failover_is_not_watched;
@@ -71,4 +72,5 @@ pub(crate) static RULES: &[&Rule] = &[
     &page_is_held_back::RULE,
     &alert_never_fires::RULE,
     &warnings_reach_nobody::RULE,
+    &database_metrics_are_disabled::RULE,
 ];

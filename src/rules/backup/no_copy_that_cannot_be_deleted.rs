@@ -27,8 +27,10 @@
 
 use crate::blueprint::account::LockMode;
 use crate::blueprint::raw::{DestinationKind, Reference, Usage};
+use crate::blueprint::units::Duration;
 use crate::document::Path;
 use crate::rules::prelude::*;
+use crate::rules::stores::doubted;
 
 pub(crate) static RULE: Rule = Rule {
     id: "BK007",
@@ -45,17 +47,24 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Blueprint(find_deletable_backups),
 };
 
+/// The lock for backups that never expire. Nobody could shorten a lock that lasts as long as they do.
+const SUGGESTED_LOCK: Duration = Duration::from_secs(30 * 86_400);
+
 fn find_deletable_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         if let Some(backup) = &cluster.spec.backup {
             let at = path!["postgres", cluster.name, "backup", "to"];
-            findings.extend(check_destinations(
-                blueprint,
-                &cluster.name,
-                &at,
-                &backup.to,
-                backup.retention,
-            ));
+            let merged = blueprint.merged_cluster(cluster);
+            let period = if merged.keeps_backups_forever() {
+                SUGGESTED_LOCK
+            } else {
+                backup.retention
+            };
+            let mut finding = check_destinations(blueprint, &cluster.name, &at, &backup.to, period);
+            if merged.archive.path.is_some() {
+                finding = finding.map(|found| doubted(found, "the existing bucket may have a lock already"));
+            }
+            findings.extend(finding);
         }
     }
     for redis in blueprint
@@ -81,7 +90,7 @@ fn check_destinations(
     name: &str,
     at: &Path,
     to: &[Reference],
-    retention: crate::blueprint::units::Duration,
+    retention: Duration,
 ) -> Option<Diagnostic> {
     let stores: Vec<_> = to
         .iter()

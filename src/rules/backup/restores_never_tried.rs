@@ -57,6 +57,13 @@ fn find_untested_restores(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
         if !untried {
             continue;
         }
+        // The operator's default image may have a later major version, which cannot read the backup.
+        let lacks_image = cluster.uses_cnpg() && !blueprint.merged_cluster(cluster).names_image();
+        let first = if lacks_image {
+            "set the cluster's `image`, and then "
+        } else {
+            ""
+        };
         findings.push(
             RULE.finding(
                 Place::Key(path!["postgres", cluster.name, "backup"]),
@@ -66,7 +73,7 @@ fn find_untested_restores(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
                 "neither `verify` nor a drill restores a backup, so you do not know whether a restore works or how \
                  long it takes (R-BK-13)",
             )
-            .fix("set `verify: \"0 4 1 * *\"`: once a month"),
+            .fix(format!("{first}set `verify: \"0 4 1 * *\"`: once a month")),
         );
     }
 }

@@ -33,7 +33,7 @@ use crate::assess::survival::backup::{expires_unnoticed, provider_retention};
 use crate::blueprint::backup_sets::Method;
 use crate::blueprint::units::Duration;
 use crate::blueprint::vendor::ManagedStore;
-use crate::document::Path;
+use crate::document::{Path, Step};
 use crate::knowledge::quantities::go_duration;
 use crate::plan::backups;
 use crate::rules::prelude::*;
@@ -85,6 +85,10 @@ fn find_short_retention(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 fn retention_finding(name: &str, at: &Path, retention: Duration, notice: Duration) -> Diagnostic {
     // A week to decide and to restore.
     let enough = notice.days() + 7;
+    let key = match at.steps().last() {
+        Some(Step::Key(key)) => key.as_str(),
+        Some(Step::Index(_)) | None => "retention",
+    };
     RULE.finding(
         Place::Value(at.clone()),
         format!("all good backups of `{name}` may expire before a mistake is noticed"),
@@ -97,7 +101,7 @@ fn retention_finding(name: &str, at: &Path, retention: Duration, notice: Duratio
     .because(format!(
         "the oldest backup is {retention:#} old, and a mistake may be {notice:#} old when it is noticed (X-PG-4)"
     ))
-    .fix(format!("set `retention: {enough}d`"))
+    .fix(format!("set `{key}: {enough}d`"))
 }
 
 fn find_short_retention_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {

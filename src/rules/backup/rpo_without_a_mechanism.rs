@@ -65,7 +65,7 @@ fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<D
             &at,
             &cluster.name,
             target,
-            cluster.spec.backup.is_some(),
+            cluster.spec.backup.is_some() || blueprint.merged_cluster(cluster).has_observed_backups(),
             has_any_rpo,
         ));
     }

@@ -2,7 +2,8 @@
 //!
 //! # What it finds
 //! A blueprint names an image without its digest. There is one finding for all such images. The rule skips adopted
-//! workloads, which keep the images that they run.
+//! workloads, which keep the images that they run. It also reports a CloudNativePG Cluster that keeps its pods and names
+//! neither an image nor a catalog.
 //!
 //! # Why it matters
 //! A tag can move. A rollback, a new node or a rebuilt region may then start another image than the one that was tested.
@@ -35,6 +36,8 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_images_without_digest(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+    find_clusters_without_image(blueprint, findings);
+
     let is_adopted = |at: &crate::document::Path| at.steps().get(2..3) == Some(path!["adopted"].steps());
     let mut loose = Vec::from_iter(
         blueprint
@@ -62,4 +65,20 @@ fn find_images_without_digest(blueprint: &Blueprint, findings: &mut Vec<Diagnost
             .because("a tag can move, so a rollback or a recovery may start another image (R-K8-02)")
             .fix("append the digest that `crane digest IMAGE` prints, or turn K8130 off if your tags are immutable"),
     );
+}
+
+fn find_clusters_without_image(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+    for cluster in blueprint.cnpg_clusters() {
+        if blueprint.merged_cluster(cluster).names_image() {
+            continue;
+        }
+        findings.push(
+            RULE.finding(
+                Place::Key(path!["postgres", cluster.name]),
+                format!("the operator chooses the image of `{}`", cluster.name),
+            )
+            .because("its default moves to later major versions, which cannot restore this Cluster's backups")
+            .fix("set `image` to the `status.image` of the running Cluster"),
+        );
+    }
 }

@@ -34,10 +34,11 @@ use std::collections::BTreeMap;
 use super::objects::{Object, node_at, objects_of_kind};
 use super::workloads::{ManifestWorkload, are_together, doubt_if_patched, object_label, workloads};
 use crate::blueprint::Region;
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::document::Node;
 use crate::kubernetes::requests::{ONE, pod_amount, quantity};
 use crate::kubernetes::tree::ObjectTree;
-use crate::plan::workloads::ResourceRequest;
+use crate::plan::workloads::{ResourceRequest, instance_request};
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -153,7 +154,10 @@ fn store_requests(blueprint: &Blueprint, region: &Region) -> ResourceRequest {
         .filter(|cluster| cluster.on_kubernetes() && cluster.is_self_hosted());
     for cluster in postgres.filter(|cluster| cluster.role(region).is_some()) {
         let spec = &cluster.spec;
-        if let Some(resources) = &spec.resources {
+        let merged = blueprint.merged_cluster(cluster);
+        if merged.keeps(KeptGroup::Pods) {
+            need.add(cluster.member_count(region) as u64, instance_request(merged));
+        } else if let Some(resources) = &spec.resources {
             need.add(
                 cluster.member_count(region) as u64,
                 ResourceRequest::new(resources.cpu, resources.memory),

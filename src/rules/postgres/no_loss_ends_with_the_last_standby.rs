@@ -32,6 +32,7 @@
 //! docs/replication_modes.rst.
 
 use super::config_files::{bootstrap_dcs, is_synchronous, node_as_bool, node_at};
+use crate::blueprint::postgres_settings::replication_path;
 use crate::blueprint::raw::{Replication, Severity};
 use crate::blueprint::units::Duration;
 use crate::plan::targets::{FAILOVER, ObjectiveKind, scenario_name, strictest_target};
@@ -73,9 +74,15 @@ fn find_unmonitored_standby_loss(blueprint: &Blueprint, findings: &mut Vec<Diagn
         let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else {
             continue;
         };
+        let merged = blueprint.merged_cluster(cluster);
+        let strict = if merged.keeps_replication() {
+            "replace the block's synchronous settings by `replication: synchronous-strict`"
+        } else {
+            "set `replication: synchronous-strict`"
+        };
         let mut finding = RULE
             .finding(
-                Place::Value(path!["postgres", cluster.name, "replication"]),
+                Place::Value(replication_path(merged)),
                 format!("no alert warns you when `{}` commits without a standby", cluster.name),
             )
             .also(
@@ -87,9 +94,9 @@ fn find_unmonitored_standby_loss(blueprint: &Blueprint, findings: &mut Vec<Diagn
                  wait for that host or lose data (X-PT-11)",
             )
             .fix(if silenced.is_some() {
-                format!("let `{ALERT}` page, or set `replication: synchronous-strict`")
+                format!("let `{ALERT}` page, or {strict}")
             } else {
-                "add `monitoring`, so that the alert is rendered; or set `replication: synchronous-strict`".to_owned()
+                format!("add `monitoring`, so that the alert is rendered; or {strict}")
             });
         if let Some((at, why)) = &silenced {
             finding = finding.also(Place::Value(at.clone()), *why);

@@ -24,6 +24,7 @@
 //! # Source
 //! X-PG-5, F-PG-03 (arithmetic).
 
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::postgres_settings::{parameter_path, parameter_value, size};
 use crate::blueprint::units::Bytes;
 use crate::rules::prelude::*;
@@ -53,6 +54,11 @@ fn find_volumes_too_small_for_wal(blueprint: &Blueprint, findings: &mut Vec<Diag
             continue;
         };
         let written = parameter_value(cluster, "max_slot_wal_keep_size");
+        let merged = blueprint.merged_cluster(cluster);
+        // Kept settings have no default limit, which PG026 reports.
+        if merged.has_wal_volume() || written.is_none() && merged.keeps(KeptGroup::Settings) {
+            continue;
+        }
         let kept = match written.map(|text| size(text, 1 << 20)) {
             None => (storage.size.get() / 5).max(1 << 30),
             Some(Some(Ok(kept))) if kept < storage.size.get() => kept,

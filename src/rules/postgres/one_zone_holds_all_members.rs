@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! On hosts: two or more members in a region with two or more zones, all in the same one. On Kubernetes, hagen spreads them
-//! over zones.
+//! over zones. A CloudNativePG Cluster under `keep: [pods]` is checked as a file, with the zones of its region.
 //! In files: the instances of an operator's or a provider's database are bound to one node or zone, or nothing keeps them
 //! on different nodes. Or nothing spreads them over zones, although workloads of their namespace are spread.
 //!
@@ -85,6 +85,7 @@ fn find_single_zone_clusters(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
 fn find_stores_in_one_place(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let zoned = LazyCell::new(|| zoned_namespaces(view));
     check_stores(view, &["affinity", "topologySpreadConstraints"], findings, |store| {
-        check_spread(&RULE, store, |namespace| zoned.contains(namespace)).filter(|_| store.engine != StoreEngine::Redis)
+        check_spread(&RULE, store, |namespace| view.has_zones || zoned.contains(namespace))
+            .filter(|_| store.engine != StoreEngine::Redis)
     });
 }

@@ -26,6 +26,7 @@
 //! PostgreSQL, runtime-config-resource (`shared_buffers`); Kubernetes, resource management: memory limits.
 
 use super::config_files::{node_at, server_configs};
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::postgres_settings::{parameter_path, parameter_value, size};
 use crate::blueprint::units::Bytes;
 use crate::rules::prelude::*;
@@ -44,6 +45,10 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres_on_kubernetes() {
+        // Kept pods have the limit of their block, or none. `merged_clusters` checks their manifests.
+        if blueprint.merged_cluster(cluster).keeps(KeptGroup::Pods) {
+            continue;
+        }
         let memory = cluster
             .spec
             .resources

@@ -3,7 +3,7 @@
 //! # What it finds
 //! `max_slot_wal_keep_size` in `parameters` is -1 (no limit), or at or above the size of the volume.
 //!
-//! By default, hagen sets a fifth of the volume. On hosts, the disk size is unknown.
+//! By default, hagen sets a fifth of the volume, except under `keep: [settings]`. On hosts, the disk size is unknown.
 //!
 //! In files: `max_slot_wal_keep_size` is -1, or is unset in a file that includes no other. The rule checks a patroni.yml that
 //! uses slots: Patroni drops the slot of a lost member, but not a listed one or that of a stuck member. It also checks a
@@ -33,6 +33,7 @@
 use super::config_files::{
     PgFileSetting, PgServerConfig, SHARED, bootstrap_dcs, key_place, node_as_bool, patroni_option, server_configs,
 };
+use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::postgres_settings::{Unlimited, parameter_path, parameter_value, size};
 use crate::blueprint::units::Bytes;
 use crate::rules::prelude::*;
@@ -62,6 +63,11 @@ fn excessive_limit(text: &str, volume: Option<Bytes>) -> Option<Result<u64, Unli
 
 fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
+        // These have no default limit to return to, or another volume. `merged_clusters` checks their manifests.
+        let merged = blueprint.merged_cluster(cluster);
+        if merged.keeps(KeptGroup::Settings) || merged.has_wal_volume() {
+            continue;
+        }
         let Some(text) = parameter_value(cluster, "max_slot_wal_keep_size") else {
             continue;
         };

@@ -46,7 +46,9 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_strict_mode_with_one_standby(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
-        if cluster.spec.replication != Replication::SynchronousStrict {
+        // `merged_clusters` checks the block's own replication settings.
+        let is_kept = blueprint.merged_cluster(cluster).keeps_replication();
+        if is_kept || cluster.spec.replication != Replication::SynchronousStrict {
             continue;
         }
         let at = path!["postgres", cluster.name];

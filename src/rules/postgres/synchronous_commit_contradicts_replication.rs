@@ -35,7 +35,7 @@
 
 use super::config_files::{is_synchronous, key_place, node_as_bool, node_at, server_configs};
 use crate::blueprint::PostgresRuntime;
-use crate::blueprint::postgres_settings::{parameter_path, parameter_value, parse_bool};
+use crate::blueprint::postgres_settings::{parameter_path, parameter_value, parse_bool, replication_path};
 use crate::blueprint::units::Duration;
 use crate::plan::targets::{FAILOVER, ObjectiveKind, scenario_name, strictest_target};
 use crate::rules::prelude::*;
@@ -76,7 +76,7 @@ fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec
             continue;
         }
         let at = Place::Value(parameter_path(cluster, "synchronous_commit"));
-        let replication = Place::Value(path!["postgres", cluster.name, "replication"]);
+        let replication = Place::Value(replication_path(blueprint.merged_cluster(cluster)));
         if !cluster.spec.replication.is_synchronous() {
             findings.push(
                 RULE.finding(at, format!("`{value}` waits for no standby of `{}`", cluster.name))

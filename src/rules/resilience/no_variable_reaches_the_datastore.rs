@@ -10,7 +10,8 @@
 //! - It overrides hagen's variable.
 //! - The blueprint has no address for the datastore, and the rendered Terraform does not create it.
 //!
-//! hagen does not read your ConfigMaps and Secrets here. It assumes that they hold the address of a datastore that it does not run.
+//! hagen does not read your ConfigMaps and Secrets here. It assumes that they hold the address of a datastore that it does not run,
+//! or of a CloudNativePG Cluster that it has taken over.
 //!
 //! # Why it matters
 //! The application keeps using its former database, while the backups, alerts and verdicts describe a database that it never opens.
@@ -72,7 +73,12 @@ fn find_unwired_needs(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 fn with_wiring_advice(blueprint: &Blueprint, gap: UnwiredNeed<'_>, mut finding: Diagnostic) -> Diagnostic {
     let store = &gap.need.reference;
     let mut reason = format!("the backups and verdicts of `{store}` do not cover data that is written elsewhere");
+    let mut alternative = String::new();
     if let Some(rival) = gap.rival {
+        if gap.service.existing_clusters.contains(store) {
+            alternative =
+                format!("; if that host leads to the Cluster, add it to `{store}.kubernetes.observed.services`");
+        }
         finding = finding.also(Place::Value(rival), "names another host");
     } else if !gap.unread.is_empty() {
         let objects = Vec::from_iter(gap.unread.iter().map(|name| format!("`{name}`")));
@@ -82,6 +88,6 @@ fn with_wiring_advice(blueprint: &Blueprint, gap: UnwiredNeed<'_>, mut finding: 
     let placeholder = address_placeholder(blueprint, store);
     finding.because(reason).fix(format!(
         "copy any existing data to `{store}`, and then give the service the variable that its image reads: \
-         `env: {{YOUR_VARIABLE: {{from: {store}, text: \"{placeholder}\"}}}}`; do the same for the login"
+         `env: {{YOUR_VARIABLE: {{from: {store}, text: \"{placeholder}\"}}}}`; do the same for the login{alternative}"
     ))
 }
