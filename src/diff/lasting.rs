@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::database_names::database_names;
 use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
-use crate::blueprint::names::{env_prefix, postgres_pool};
+use crate::blueprint::names::env_prefix;
 use crate::blueprint::{Blueprint, NeedTarget, fence};
 use crate::document::url::UrlParts;
 use crate::knowledge::engines::KnownEngine;
@@ -196,7 +196,7 @@ impl StoreVariables {
             } else {
                 cluster.object()
             };
-            variables.pools.insert(postgres_pool(&cluster.name), direct);
+            variables.pools.insert(cluster.pool_object(), direct);
         }
         for service in blueprint.services.iter().chain(&blueprint.jobs) {
             variables

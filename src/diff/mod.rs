@@ -252,7 +252,7 @@ pub(crate) fn compare_all(
         .trees()
         .next()
         .or(previous)
-        .map_or(Ok(Vec::new()), |tree| times::compare_times(set, tree))
+        .map_or(Ok(Vec::new()), |tree| times::compare_times(blueprint, set, tree))
     {
         Ok(times) => all.times = times,
         Err(why) => all.notes.push(why),

@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::kubernetes::{by_region, rendered_values};
+use super::kubernetes::{ClusterArchive, by_region, rendered_values, run_interval};
 use super::prometheus;
-use crate::blueprint::cron::Schedule;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, names};
 use crate::render::{ArtifactSet, Selection};
@@ -52,7 +51,6 @@ pub(crate) struct StoreReadiness {
 
 /// The rendered and live state of one region.
 struct RegionSnapshot<'a> {
-    blueprint: &'a Blueprint,
     region: &'a Region,
     rendered: Vec<Value>,
     /// `None` if no source shows the cluster.
@@ -86,7 +84,6 @@ pub(crate) fn check_stores(
         });
         let groups = prometheus::loaded_groups(blueprint, set, &region.name, &loaded.collect::<Vec<_>>());
         let snapshot = RegionSnapshot {
-            blueprint,
             region,
             rendered: rendered_values(set, &region.name).unwrap_or_default(),
             live: (dumps.get(&region.name)).map(|dumps| {
@@ -140,14 +137,6 @@ fn parse_timestamp(time: &Value) -> Option<u64> {
         .timestamp()
         .try_into()
         .ok()
-}
-
-/// The longest time between two runs. The operator's schedules have a field for the seconds.
-fn schedule_gap(schedule: &Value) -> Option<Duration> {
-    let fields: Vec<&str> = schedule.as_str()?.split(' ').collect();
-    Schedule::parse(&fields[fields.len().saturating_sub(5)..].join(" "))
-        .ok()?
-        .longest_gap()
 }
 
 fn whole_minutes(seconds: u64) -> Duration {
@@ -207,11 +196,24 @@ impl<'a> RegionSnapshot<'a> {
             })
     }
 
-    fn check_store(&self, section: &str, name: &str, object: &str) -> StoreReadiness {
-        let of_store = |manifest: &&Value| {
-            manifest["metadata"]["labels"][names::INSTANCE] == object || manifest["metadata"]["name"] == object
+    /// The rendered objects of a datastore. A Cluster may share its name with a service, and its backup objects may
+    /// have any name, so only their references count.
+    fn store_objects(&self, object: &str) -> Vec<&Value> {
+        let is_named = |manifest: &Value| manifest["metadata"]["name"] == object;
+        let mut clusters = self.rendered.iter().filter(|manifest| manifest["kind"] == "Cluster");
+        let cluster = clusters.find(|cluster| is_named(cluster));
+        let store = cluster.and_then(|cluster| ClusterArchive::of(cluster, &[])?.store);
+        let belongs = |manifest: &&Value| match manifest["kind"].as_str() {
+            Some("Cluster") => is_named(manifest),
+            Some("ObjectStore") => manifest["metadata"]["name"].as_str() == store,
+            Some("ScheduledBackup") => manifest["spec"]["cluster"]["name"] == object,
+            _ => cluster.is_none() && (is_named(manifest) || manifest["metadata"]["labels"][names::INSTANCE] == object),
         };
-        let own: Vec<&Value> = self.rendered.iter().filter(of_store).collect();
+        self.rendered.iter().filter(belongs).collect()
+    }
+
+    fn check_store(&self, section: &str, name: &str, object: &str) -> StoreReadiness {
+        let own = self.store_objects(object);
         let members: Vec<&Value> = own
             .iter()
             .copied()
@@ -304,13 +306,7 @@ impl<'a> RegionSnapshot<'a> {
             (is_job || object["kind"] == "ScheduledBackup") && object["spec"]["suspend"] != true
         };
         let schedules: Vec<&&Value> = own.iter().filter(is_backup).collect();
-        let limit = schedules
-            .iter()
-            .filter_map(|object| schedule_gap(&object["spec"]["schedule"]))
-            .min()?
-            .secs()
-            * 3
-            / 2;
+        let limit = schedules.iter().filter_map(|object| run_interval(object)).min()?.secs() * 3 / 2;
         let of_jobs = schedules
             .iter()
             .filter_map(|object| parse_timestamp(&self.find_deployed(object)?["status"]["lastSuccessfulTime"]));
@@ -321,8 +317,11 @@ impl<'a> RegionSnapshot<'a> {
         let windows = stores
             .filter_map(|object| object["status"]["serverRecoveryWindow"].as_object())
             .flatten();
-        let own_archive =
-            windows.filter(|(server, _)| server.starts_with(&self.region.name) || self.blueprint.regions.len() == 1);
+        // The ObjectStore also lists other Clusters and earlier generations.
+        let server = own
+            .iter()
+            .find_map(|object| Some(ClusterArchive::of(self.find_deployed(object)?, &[])?.server));
+        let own_archive = windows.filter(|(name, _)| Some(name.as_str()) == server);
         let newest = of_jobs
             .chain(own_archive.filter_map(|(_, window)| parse_timestamp(&window["lastSuccessfulBackupTime"])))
             .max();

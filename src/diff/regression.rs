@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::times::parse_times;
+use super::times::{moved_stores, parse_times, with_current_names};
 use crate::blueprint::Blueprint;
 use crate::state::{Tree, Written};
 use crate::verdict::Assessed;
@@ -50,7 +50,10 @@ pub(crate) fn find_regressions(
     let assessed = Assessed::new(blueprint);
     let unreadable = || format!("{} has no readable {}", tree.source, record::PATH);
     if let Some((_, text)) = tree.files.get(record::PATH) {
-        let before = TargetRecord::parse(text).ok_or_else(unreadable)?;
+        let mut before = TargetRecord::parse(&with_current_names(blueprint, text)).ok_or_else(unreadable)?;
+        for name in moved_stores(blueprint, text) {
+            copy_shared_case(&mut before, &format!("postgres.{name}"));
+        }
         return Ok(compare_records(
             &before,
             &TargetRecord::with_unjudged(blueprint, assessed.assessment()),
@@ -72,6 +75,20 @@ pub(crate) fn find_regressions(
         &before,
         &TargetRecord::from_times(&RecoveryTimes::new(blueprint, assessed.assessment())),
     ))
+}
+
+/// All entries of `stores` share one case of a scenario. A datastore that leaves them gets a case of its own, which
+/// starts with the verdict of the shared one.
+fn copy_shared_case(record: &mut TargetRecord, case: &str) {
+    const SHARED: &str = "stores";
+    for target in record.items.values_mut().flatten() {
+        if let Some(verdict) = target.misses.get(SHARED).copied() {
+            target.misses.insert(case.to_owned(), verdict);
+        }
+        if target.conditional.contains(SHARED) {
+            target.conditional.insert(case.to_owned());
+        }
+    }
 }
 
 #[derive(Default)]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::blueprint::Blueprint;
 use crate::render::ArtifactSet;
 use crate::state::{Tree, Written};
 use crate::verdict::model::Verdict;
@@ -39,6 +40,27 @@ impl TimeChange {
     }
 }
 
+/// The datastores that have moved from `stores` to `postgres` since an earlier JSON record.
+pub(super) fn moved_stores<'a>(blueprint: &'a Blueprint, record: &str) -> Vec<&'a str> {
+    let names = blueprint.postgres.iter().map(|cluster| cluster.name.as_str());
+    names
+        .filter(|name| blueprint.declared_store(name).is_none() && record.contains(&format!("\"stores.{name}\"")))
+        .collect()
+}
+
+/// Renames those datastores in the record. Otherwise each of their old misses would count as a new one.
+pub(super) fn with_current_names(blueprint: &Blueprint, record: &str) -> String {
+    let moved = moved_stores(blueprint, record);
+    let mut record = record.to_owned();
+    for name in moved {
+        // A name stands alone, or starts the path of a field.
+        for end in ['"', '.'] {
+            record = record.replace(&format!("\"stores.{name}{end}"), &format!("\"postgres.{name}{end}"));
+        }
+    }
+    record
+}
+
 pub(super) fn parse_times(text: &str) -> Option<RecoveryTimes> {
     serde_json::from_str::<RecoveryTimes>(text)
         .ok()
@@ -46,7 +68,7 @@ pub(super) fn parse_times(text: &str) -> Option<RecoveryTimes> {
 }
 
 /// The changes since a tree, or a note that says why they are not known.
-pub(crate) fn compare_times(set: &ArtifactSet, tree: &Tree) -> Result<Vec<TimeChange>, String> {
+pub(crate) fn compare_times(blueprint: &Blueprint, set: &ArtifactSet, tree: &Tree) -> Result<Vec<TimeChange>, String> {
     let Some(rendered) = set.get(PATH).filter(|_| matches!(tree.written, Written::By { .. })) else {
         return Ok(Vec::new());
     };
@@ -54,7 +76,7 @@ pub(crate) fn compare_times(set: &ArtifactSet, tree: &Tree) -> Result<Vec<TimeCh
     let before = tree
         .files
         .get(PATH)
-        .and_then(|(_, text)| parse_times(text))
+        .and_then(|(_, text)| parse_times(&with_current_names(blueprint, text)))
         .ok_or_else(|| lacks(&tree.source))?;
     Ok(time_changes(
         &before,

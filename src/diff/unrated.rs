@@ -9,6 +9,9 @@ use super::{Comparison, Difference, Risk, RiskRating};
 const UNRATED: &str = "review it; if it is safe, name the field, object or file in `--accept-unrated`";
 const ACCEPTED: &str = "`--accept-unrated` accepts it";
 
+/// The lists of a Cluster whose path accepts a change to any of their items.
+const WHOLE_LISTS: [&str; 2] = ["spec.plugins", "spec.managed.roles"];
+
 impl RiskRating {
     /// The rating of a change whose effect hagen does not know. `why` says what is unknown.
     pub(crate) fn unrated(why: impl Into<Cow<'static, str>>) -> Self {
@@ -86,9 +89,13 @@ impl Comparison {
                     .at
                     .strip_prefix("data[\"")
                     .and_then(|rest| rest.split('"').next());
+                let whole_list = WHOLE_LISTS.into_iter().find(|list| change.at.starts_with(list));
+                let qualified_list = whole_list.map(|list| format!("{subject}:{list}"));
                 for name in [file_name, artifact, subject, &change.at, &qualified]
                     .into_iter()
                     .chain(inner_file)
+                    .chain(whole_list)
+                    .chain(qualified_list.as_deref())
                 {
                     if names.contains(name) {
                         unused.remove(name);

@@ -282,10 +282,10 @@ fn defaults_and_zeros_are_no_change_but_unknown_fields_of_a_store_are() {
         set_field(&mut objects, kind, path, value);
     }
     assert_eq!(rate_dump(&shell, &objects), Ratings::new());
-    set_field(&mut objects, "Cluster", "spec postgresUID", json!(999));
+    set_field(&mut objects, "Cluster", "spec laterField", json!(999));
     assert_eq!(
         rate_dump(&shell, &objects),
-        [[CLUSTER, "spec.postgresUID", "unrated"].map(str::to_owned)].into()
+        [[CLUSTER, "spec.laterField", "unrated"].map(str::to_owned)].into()
     );
 }
 

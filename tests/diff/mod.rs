@@ -11,6 +11,7 @@ mod live;
 mod loaded_rules;
 mod ready;
 mod redirects;
+mod takeover;
 mod terraform;
 mod terraform_state;
 mod unrated;

@@ -211,12 +211,12 @@ fn diff_ignores_what_the_operator_writes_and_rates_what_people_change() {
     of(&|it| it["spec"]["storage"]["size"] = json!("200Gi")).prints("cannot shrink");
     of(&|it| it["spec"]["imageName"] = json!("ghcr.io/cloudnative-pg/postgresql:15.2")).prints("pg_upgrade");
     of(&|it| it["spec"]["imageName"] = json!("ghcr.io/cloudnative-pg/postgresql:16.2")).prints("brief-outage");
-    of(&|it| it["spec"]["bootstrap"] = json!({"recovery": {"source": "a"}}))
+    of(&|it| it["spec"]["bootstrap"] = json!({"recovery": it["spec"]["bootstrap"]["initdb"]}))
         .lacks("data-loss")
         .lacks("recreate");
     of(&|it| it["metadata"]["labels"] = json!({}))
-        .prints("data-loss")
-        .prints("hagen did not write this Cluster");
+        .prints("metadata.labels")
+        .lacks("data-loss");
     diff(&shell, "eu-west-1", |it| {
         it["spec"]["replica"]["primary"] = json!("eu-west-1")
     })

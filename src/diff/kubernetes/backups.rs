@@ -3,9 +3,20 @@
 use serde_json::Value;
 
 use super::subject::{ChangedField, RiskSubject, StorePart};
-use crate::blueprint::cron::Schedule;
+use crate::blueprint::cloudnative::{PLUGIN, read_operator_schedule};
+use crate::blueprint::units::Duration;
 use crate::diff::content::settings::rarer_backups;
 use crate::diff::{Risk, RiskRating};
+use crate::knowledge::cron::schedule_gap;
+use crate::knowledge::quantities::barman_retention_days;
+use crate::kubernetes::tree::ObjectTree;
+
+/// The variables that hagen gives the backup sidecar. Any other one may select an endpoint or a login.
+const SIDECAR_VARIABLES: [&str; 3] = [
+    "AWS_DEFAULT_REGION",
+    "AWS_REQUEST_CHECKSUM_CALCULATION",
+    "AWS_RESPONSE_CHECKSUM_VALIDATION",
+];
 
 /// The rating of a scheduled job that no longer runs, if it protects data.
 pub(super) fn stopped_rating(subject: RiskSubject<'_>) -> Option<RiskRating> {
@@ -30,22 +41,32 @@ pub(super) fn rate_suspension(field: &ChangedField<'_>) -> RiskRating {
         .by("if the apply does not reset the field, set `spec.suspend` to false with `kubectl patch`")
 }
 
-fn parse_schedule(value: &Value) -> Option<Schedule> {
-    // The schedules of CloudNativePG begin with a sixth field for the seconds.
-    let fields: Vec<&str> = value.as_str()?.split_whitespace().collect();
-    Schedule::parse(&fields[usize::from(fields.len() == 6)..].join(" ")).ok()
+/// The longest time between two runs; `None` if the schedule never runs.
+fn longest_gap(kind: &str, schedule: &Value) -> Result<Option<Duration>, String> {
+    let text = schedule.text("");
+    // The schedules of CloudNativePG begin with the seconds.
+    match read_operator_schedule(text).filter(|_| kind == "ScheduledBackup") {
+        Some(time) => schedule_gap(time.as_str()),
+        None => schedule_gap(text),
+    }
+}
+
+/// The longest time between two runs of a CronJob or a ScheduledBackup, if it runs.
+pub(in crate::diff) fn run_interval(object: &Value) -> Option<Duration> {
+    let gap = longest_gap(object.text("kind"), object.at("spec.schedule")).ok()?;
+    gap.filter(|_| object["spec"]["suspend"] != true)
 }
 
 /// Whether a schedule names a day that does not exist, which is a common way to switch a job off.
-pub(super) fn never_runs(schedule: &Value) -> bool {
-    parse_schedule(schedule).is_some_and(|schedule| schedule.longest_gap().is_none())
+pub(super) fn never_runs(kind: &str, schedule: &Value) -> bool {
+    longest_gap(kind, schedule) == Ok(None)
 }
 
 pub(super) fn rate_schedule(field: &ChangedField<'_>) -> Option<RiskRating> {
-    let Some(new) = parse_schedule(field.after)?.longest_gap() else {
+    let Some(new) = longest_gap(field.subject.kind, field.after).ok()? else {
         return stopped_rating(field.subject);
     };
-    Some(match parse_schedule(field.before)?.longest_gap() {
+    Some(match longest_gap(field.subject.kind, field.before).ok()? {
         Some(old) if new > old && field.subject.part == Some(StorePart::Snapshot) => rarer_backups(),
         Some(old) if new > old => RiskRating::unrated(format!(
             "the longest time between two runs grows from {old:#} to {new:#}; `hagen assess` shows the effect"
@@ -62,9 +83,27 @@ pub(super) fn rate_scheduled_backup(field: &ChangedField<'_>) -> Option<RiskRati
         ["schedule"] => rate_schedule(field),
         ["suspend"] => Some(rate_suspension(field)),
         ["cluster", ..] => stopped_rating(field.subject),
-        ["target" | "immediate"] => Some(RiskRating::new(Risk::Reload, "the change applies to the next backup")),
+        // The Cluster's change shows whether the plugin continues the archive.
+        ["method" | "pluginConfiguration", ..] if uses_barman(field.old) => Some(next_backup_rating()),
+        ["method" | "pluginConfiguration", ..] => stopped_rating(field.subject),
+        ["immediate"] => Some(RiskRating::new(
+            Risk::None,
+            "the operator reads this field only for a new ScheduledBackup",
+        )),
+        ["target" | "backupOwnerReference" | "online" | "onlineConfiguration", ..] => Some(next_backup_rating()),
         _ => None,
     }
+}
+
+fn uses_barman(schedule: &Value) -> bool {
+    match schedule.text("spec.method") {
+        "plugin" => schedule.text("spec.pluginConfiguration.name") == PLUGIN,
+        method => matches!(method, "" | "barmanObjectStore"),
+    }
+}
+
+pub(super) fn next_backup_rating() -> RiskRating {
+    RiskRating::new(Risk::Reload, "the change applies to the next backup")
 }
 
 pub(super) fn moved_archive_rating() -> RiskRating {
@@ -86,7 +125,12 @@ pub(super) fn rate_object_store(field: &ChangedField<'_>, restart: RiskRating) -
         .by("copy the backups that you still need first"),
         ["retentionPolicy"] => RiskRating::new(Risk::Reload, "backups are kept at least as long as before"),
         ["configuration", "destinationPath" | "endpointURL" | "serverName"] => moved_archive_rating(),
-        ["configuration", "data" | "wal", "compression" | "jobs" | "maxParallel"] => RiskRating::new(
+        [
+            "configuration",
+            "data" | "wal",
+            "compression" | "jobs" | "maxParallel" | "immediateCheckpoint",
+        ]
+        | ["configuration", "tags" | "historyTags", ..] => RiskRating::new(
             Risk::Reload,
             "the change applies to new files, and the old ones stay readable",
         ),
@@ -98,23 +142,37 @@ pub(super) fn rate_object_store(field: &ChangedField<'_>, restart: RiskRating) -
         ["instanceSidecarConfiguration", "env", "value"] if field.item_of("env") == Some("AWS_DEFAULT_REGION") => {
             moved_archive_rating()
         }
-        ["instanceSidecarConfiguration", "resources" | "logLevel", ..] => restart,
+        ["instanceSidecarConfiguration", "env", ..] if other_variables(field.old) == other_variables(field.new) => {
+            restart
+        }
+        [
+            "instanceSidecarConfiguration",
+            "resources" | "logLevel" | "additionalContainerArgs",
+            ..,
+        ] => restart,
+        ["instanceSidecarConfiguration", "retentionPolicyIntervalSeconds"] => RiskRating::new(
+            Risk::Reload,
+            "the sidecar looks for expired backups at another interval",
+        ),
         _ => return None,
     })
+}
+
+fn other_variables(store: &Value) -> Vec<&Value> {
+    let variables = store.at("spec.instanceSidecarConfiguration.env").items().iter();
+    variables
+        .filter(|variable| !SIDECAR_VARIABLES.contains(&variable.text("name")))
+        .collect()
 }
 
 pub(super) fn other_login_rating() -> RiskRating {
     RiskRating::unrated("hagen cannot tell whether the new login may read and write the backups")
 }
 
-/// Without a policy, Barman keeps everything. Its months have 31 days.
-fn retention_days(policy: &Value) -> Option<u64> {
-    if policy.is_null() {
-        return Some(u64::MAX);
+/// Without a policy, Barman keeps everything.
+fn retention_days(policy: &Value) -> Option<u32> {
+    match policy.text("") {
+        "" => Some(u32::MAX),
+        text => barman_retention_days(text),
     }
-    let text = policy.as_str()?;
-    let units = [('d', 1), ('w', 7), ('m', 31)];
-    units
-        .into_iter()
-        .find_map(|(unit, days)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(days))
 }

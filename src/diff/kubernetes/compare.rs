@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value};
 
+use super::cloudnative::equivalence;
 use super::equal::{is_empty, scalars_equal};
 use super::keys::{ATOMIC, SETS, item_key, order_counts, value_at};
 use super::owners::{CLIENT_SIDE, FieldOwner, Owners, is_tracking};
-use super::subject::{ChangedField, RiskSubject};
+use super::subject::{ChangedField, ComparedObjects, RiskSubject, is_from_hagen};
 use super::{addresses, cloudnative, config_maps, defaults, risk};
 use crate::diff::path::{format_path, map_keys};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating, Step};
@@ -29,6 +30,7 @@ pub(crate) struct CompareSettings<'a> {
     pub selected: &'a BTreeSet<&'a str>,
     /// The field manager that applies what is rendered.
     pub manager: &'a str,
+    pub region: ComparedObjects<'a>,
 }
 
 impl CompareSettings<'_> {
@@ -41,6 +43,7 @@ impl CompareSettings<'_> {
         deployed: false,
         selected: &BTreeSet::new(),
         manager: HAGEN,
+        region: ComparedObjects { old: &[], new: &[] },
     };
 }
 
@@ -239,10 +242,14 @@ impl<'w> ObjectDiffer<'w> {
         if !self.is_written() || defaults::is_omitted_zero(&keys, wanted) {
             return;
         }
-        match (wanted, &keys[..]) {
-            // Each entry of these maps is a setting with a risk of its own.
-            (Value::Object(map), ["data"] | ["metadata", "annotations"] | [.., "parameters"])
-            | (Value::Object(map), ["spec", "infrastructure"] | ["spec", "infrastructure", "annotations"]) => {
+        // Each entry of these maps is a setting with a risk of its own.
+        let has_settings = match keys[..] {
+            ["data"] | ["metadata", "annotations"] | [.., "parameters"] => true,
+            ["spec", "infrastructure"] | ["spec", "infrastructure", "annotations"] => true,
+            _ => self.subject.is_cnpg() && equivalence::has_separate_settings(&keys),
+        };
+        match wanted {
+            Value::Object(map) if has_settings => {
                 for (key, value) in map {
                     self.with_step(Step::Key(key.clone()), None, |walk| walk.report_missing(value));
                 }
@@ -276,10 +283,11 @@ impl<'w> ObjectDiffer<'w> {
         if is_synced && matches!(keys[..], ["metadata", "labels" | "annotations", name] if is_tracking(name)) {
             return;
         }
-        // Recurse into maps, because their keys may have different owners.
+        // Recurse into maps, because their keys may have different owners. An archive is rated as a whole.
         if let Value::Object(map) = live
             && !matches!(steps.last(), Some(Step::Item(_) | Step::Index(_)))
             && !map.is_empty()
+            && keys != ["spec", "backup", "barmanObjectStore"]
         {
             for (key, value) in map {
                 self.with_step(Step::Key(key.clone()), None, |walk| walk.report_extra(value));
@@ -312,6 +320,10 @@ impl<'w> ObjectDiffer<'w> {
             }
             FieldOwner::Hagen => self.push_change(ChangeKind::Left, Some(live), None),
             _ if !self.against.unmanaged && self.is_harmless(&keys) => {}
+            // The rendered object replaces the manifest that had this field.
+            FieldOwner::Unknown if self.subject.is_cnpg() && !is_from_hagen(self.live) && !self.is_harmless(&keys) => {
+                self.push_change(ChangeKind::Changed, Some(live), None)
+            }
             FieldOwner::Other(name) => self.push_change(ChangeKind::Foreign(Some(name)), Some(live), None),
             // The defaults of this group are known, so this is not one.
             FieldOwner::Unknown | FieldOwner::Nobody if defaults::is_built_in(self.subject.group) => {
@@ -326,12 +338,15 @@ impl<'w> ObjectDiffer<'w> {
 
     /// Whether a server or an operator may have filled in this field of a custom resource.
     fn may_be_default(&self, steps: &[Step], live: &Value) -> bool {
+        // `push_change` knows the defaults of this operator.
+        if self.subject.is_cnpg() && self.subject.kind != "Pooler" {
+            return false;
+        }
         // The embedded schemas leave out defaults that are zero.
         let is_zero = (live == false || live == 0) && !has_path(Some(self.filled.1), steps);
         is_zero
             || match self.subject.group {
-                _ if self.subject.is_cnpg() => cloudnative::is_webhook_default(&map_keys(steps), live),
-                "gateway.networking.k8s.io" | "networking.istio.io" => false,
+                "postgresql.cnpg.io" | "gateway.networking.k8s.io" | "networking.istio.io" => false,
                 // The defaults of other operators vary with their version. Only a server gives an object a uid.
                 _ => self.live["metadata"]["uid"].is_string(),
             }
@@ -345,6 +360,7 @@ impl<'w> ObjectDiffer<'w> {
                 self.subject.kind != "Namespace"
                     || !risk::is_policy_label(name) && !self.against.selected.contains(name)
             }
+            ["metadata", "annotations", name] if self.subject.is_cnpg() => !cloudnative::configures_instances(name),
             ["metadata", "annotations", name, ..] => {
                 !addresses::configures_balancer(name) && !risk::grants_cloud_role(name)
             }
@@ -409,7 +425,11 @@ impl<'w> ObjectDiffer<'w> {
             after: after.or_else(|| value_at(new, &steps)).unwrap_or(&Value::Null),
             old,
             new,
+            region: self.against.region,
         };
+        if self.subject.is_cnpg() && equivalence::is_same_setting(&field) {
+            return;
+        }
         let owner = match self.owners.owner_at(&self.path) {
             FieldOwner::Other(name) if matches!(kind, ChangeKind::Changed) => Some(name),
             FieldOwner::Hagen if kind == ChangeKind::Left && self.against.manager != HAGEN => {

@@ -31,10 +31,7 @@ pub(super) fn is_omitted_zero(keys: &[&str], value: &Value) -> bool {
             ..,
             "hostNetwork" | "hostPID" | "hostIPC" | "stdin" | "stdinOnce" | "tty" | "readOnly",
         ]
-        | [
-            ..,
-            "paused" | "suspend" | "publishNotReadyAddresses" | "failoverQuorum" | "isWALArchiver",
-        ] => value == false,
+        | [.., "paused" | "suspend" | "publishNotReadyAddresses"] => value == false,
         _ => false,
     }
 }

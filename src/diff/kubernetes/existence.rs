@@ -4,10 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::subject::{RiskSubject, pod_template, string_at};
-use super::{RenderedDiffObject, addresses, backups, balancers, cloudnative};
+use super::cloudnative::archives::{ClusterArchive, is_same_destination, unseen_store_rating};
+use super::equal::is_empty;
+use super::pods::covers_direction;
+use super::subject::{ComparedObjects, RiskSubject, is_from_hagen, pod_template, string_at};
+use super::{RenderedDiffObject, addresses, backups, balancers};
+use crate::blueprint::Blueprint;
+use crate::blueprint::cloudnative::CLUSTER_LABEL;
 use crate::diff::{Change, Risk, RiskRating};
-use crate::kubernetes::tree::array_or_empty;
+use crate::kubernetes::tree::{ObjectTree, array_or_empty};
 use crate::state::ObjectId as Id;
 
 const LEFTOVER_ADVICE: &str = "`kubectl apply` does not delete this object; check what it does before you delete it";
@@ -36,6 +41,16 @@ pub(super) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) 
         return rating;
     }
     match string_at(object, "/kind") {
+        "ObjectStore" if is_foreign_archive(object, old) => unseen_store_rating(object.text("metadata.name")),
+        "NetworkPolicy" if isolates_running_cluster(object, old) => RiskRating::new(
+            Risk::Outage,
+            "this is the first NetworkPolicy of a running database, so it cuts off every client that the blueprint \
+             does not list",
+        )
+        .by(
+            "first allow the other clients and your own Poolers in a NetworkPolicy, or add `network` to \
+             `kubernetes.keep`",
+        ),
         "NetworkPolicy" => RiskRating::new(
             Risk::Reload,
             "the pods that this policy selects are immediately limited to the traffic that NetworkPolicies allow",
@@ -78,6 +93,73 @@ pub(super) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) 
     }
 }
 
+/// The objects of one kind in the namespace of `object`.
+fn neighbours_of<'a>(object: &Value, kind: &str, objects: &[&'a Value]) -> Vec<&'a Value> {
+    let namespace = object.text("metadata.namespace");
+    let is_neighbour = |other: &&Value| other["kind"] == kind && other.text("metadata.namespace") == namespace;
+    objects.iter().copied().filter(is_neighbour).collect()
+}
+
+/// Whether somebody else's Cluster already archives through an ObjectStore of this name.
+fn is_foreign_archive(store: &Value, old: &[&Value]) -> bool {
+    neighbours_of(store, "Cluster", old)
+        .into_iter()
+        .filter(|cluster| !is_from_hagen(cluster))
+        .filter_map(|cluster| ClusterArchive::of(cluster, &[])?.store)
+        .any(|name| name == store.text("metadata.name"))
+}
+
+/// Policies only add to each other, so a further one cuts off nobody.
+fn isolates_running_cluster(policy: &Value, old: &[&Value]) -> bool {
+    let name = &policy.at("spec.podSelector.matchLabels")[CLUSTER_LABEL];
+    let is_isolating = |other: &Value| {
+        let selector = other.at("spec.podSelector");
+        covers_direction(other, "Ingress") && (is_empty(selector) || selector["matchLabels"][CLUSTER_LABEL] == *name)
+    };
+    let clusters = neighbours_of(policy, "Cluster", old);
+    clusters.iter().any(|cluster| cluster.at("metadata.name") == name)
+        && !neighbours_of(policy, "NetworkPolicy", old)
+            .into_iter()
+            .any(is_isolating)
+}
+
+/// Rates a new Cluster that was probably meant to take over a running one with another name.
+pub(super) fn rate_second_cluster(
+    blueprint: &Blueprint,
+    cluster: &Value,
+    region: ComparedObjects<'_>,
+) -> Option<RiskRating> {
+    if cluster["kind"] != "Cluster" {
+        return None;
+    }
+    let running = neighbours_of(cluster, "Cluster", region.old);
+    let archive = ClusterArchive::of(cluster, region.new);
+    for other in &running {
+        if let Some(archive) = &archive
+            && ClusterArchive::of(other, region.old).is_some_and(|used| used.has_address_of(archive))
+        {
+            let name = other.text("metadata.name");
+            let why = format!("this is a second database, and it would write to the archive of the Cluster `{name}`");
+            let how = format!("set `instance.id: {name}` to keep that Cluster, or set other `backup.serverNames`");
+            return Some(RiskRating::new(Risk::DataLoss, why).by(how));
+        }
+    }
+
+    let find_entry = |object: &Value| {
+        let mut entries = blueprint.postgres.iter();
+        entries.find(|entry| entry.object() == object.text("metadata.name"))
+    };
+    let is_imported = !blueprint.merged_cluster(find_entry(cluster)?).block.keep.is_empty();
+    let other = running
+        .into_iter()
+        .find(|other| is_imported && !is_from_hagen(other) && find_entry(other).is_none())?;
+    Some(RiskRating::unrated(format!(
+        "`kubernetes.keep` is meant for an existing Cluster, but the apply creates a new one; to take over `{}`, set \
+         `instance.id` to that name",
+        other.text("metadata.name")
+    )))
+}
+
 /// Whether a store's configuration exists without any of its StatefulSets.
 fn has_remains(workload: &Value, old: &[&Value]) -> bool {
     let key = component_key(workload);
@@ -92,7 +174,7 @@ fn has_remains(workload: &Value, old: &[&Value]) -> bool {
 /// Rates a missing Cluster if something shows that it has existed.
 fn rate_lost_cluster(cluster: &Value, old: &[&Value], was_rendered: bool) -> Option<RiskRating> {
     let metadata = &cluster["metadata"];
-    let archive = cloudnative::archive_of(cluster);
+    let archive = ClusterArchive::of(cluster, old).and_then(|archive| Some((archive.store?, archive.server)));
     let mut neighbours = old
         .iter()
         .filter(|object| object["metadata"]["namespace"] == metadata["namespace"]);
@@ -132,16 +214,15 @@ pub(super) fn rate_takeover(rendered: &Value, old: &Value) -> Option<RiskRating>
     if !subject.holds_data() {
         None
     } else if differs("app.kubernetes.io/managed-by") {
-        let why = format!(
-            "hagen did not write this {}: applying replaces its image, passwords, instances and archive, and its \
-             existing backups are not continued",
-            subject.kind
-        );
-        let how = match subject.kind {
-            "Cluster" => "leave `storage` out to keep using it as it is, or give the blueprint's cluster another name",
-            _ => "give the blueprint's datastore another name",
-        };
-        Some(RiskRating::new(Risk::DataLoss, why).by(how))
+        // The fields of a Cluster say everything about it, and each of them has its own rating.
+        (!subject.is_cnpg()).then(|| {
+            RiskRating::new(
+                Risk::DataLoss,
+                "hagen did not write this StatefulSet: applying replaces its image, passwords, instances and archive, \
+                 and its existing backups are not continued",
+            )
+            .by("give the blueprint's datastore another name")
+        })
     } else {
         differs("app.kubernetes.io/part-of").then(|| {
             RiskRating::new(
@@ -257,6 +338,7 @@ impl<'a> RemainingObjects<'a> {
             "PersistentVolumeClaim" | "PersistentVolume" | "StatefulSet" => {
                 RiskRating::new(Risk::DataLoss, "deleting this object may delete its volumes")
             }
+            "ObjectStore" | "ScheduledBackup" if self.continues_backups(object) => harmless,
             "ObjectStore" => RiskRating::new(Risk::DataLoss, "archiving and backups end; the bucket keeps its files"),
             "CronJob" | "ScheduledBackup" => backups::stopped_rating(subject).unwrap_or(harmless),
             "Pooler" => RiskRating::new(
@@ -296,6 +378,25 @@ impl<'a> RemainingObjects<'a> {
         };
         rating.default_how(LEFTOVER_ADVICE);
         rating
+    }
+
+    /// Whether an ObjectStore or a ScheduledBackup is rendered under another name. The change of the Cluster rates the
+    /// other settings of a new ObjectStore.
+    fn continues_backups(&self, old: &Value) -> bool {
+        let rendered = Vec::from_iter(self.rendered.values().map(|rendered| &rendered.value));
+        let mut successors = neighbours_of(old, old.text("kind"), &rendered).into_iter();
+        if old["kind"] == "ObjectStore" {
+            // The plugin creates no pod while the ObjectStore of a recovery source is missing.
+            let is_source = neighbours_of(old, "Cluster", &rendered)
+                .into_iter()
+                .flat_map(|cluster| cluster.at("spec.externalClusters").items())
+                .any(|source| source.at("plugin.parameters.barmanObjectName") == old.at("metadata.name"));
+            return !is_source && successors.any(|new| is_same_destination(&old["spec"], &new["spec"]));
+        }
+        successors
+            .filter(|new| new.at("spec.cluster") == old.at("spec.cluster"))
+            .filter_map(backups::run_interval)
+            .any(|interval| backups::run_interval(old).is_none_or(|former| interval <= former))
     }
 
     /// Whether pods that stay, and stay isolated, lose a path with this policy.

@@ -25,6 +25,7 @@ pub(crate) fn item_key(keys: &[&str], item: &Value) -> Option<String> {
         | "groups"
         | "receivers"
         | "subsets" => text("name"),
+        "plugins" | "tablespaces" | "roles" if matches!(keys, ["spec", _] | ["spec", "managed", _]) => text("name"),
         "volumeMounts" => Some(match text("subPath") {
             Some(sub) => format!("{}:{sub}", text("mountPath")?),
             None => text("mountPath")?,
@@ -86,7 +87,15 @@ pub(super) fn order_counts(keys: &[&str], wanted: &[Value], live: &[Value]) -> b
 }
 
 /// Lists that are matched by key here, but replaced whole by the server (`x-kubernetes-list-type: atomic`).
-pub(super) const ATOMIC: [&str; 4] = ["externalClusters", "metrics", "subjects", "tolerations"];
+pub(super) const ATOMIC: [&str; 7] = [
+    "externalClusters",
+    "metrics",
+    "plugins",
+    "roles",
+    "subjects",
+    "tablespaces",
+    "tolerations",
+];
 
 /// Unordered string lists.
 pub(super) const SETS: [&str; 8] = [

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::cloudnative::archives::rate_expected_refusal;
 use super::compare::{CompareSettings, compare_object};
 use super::owners::{GITOPS, Owners};
 use super::subject::RiskSubject;
@@ -12,17 +13,22 @@ use crate::diff::{Change, ChangeKind, Risk, RiskRating};
 use crate::state::HAGEN;
 
 /// An object that the API server refuses to apply.
-pub(crate) fn rejected_change(why: &str) -> Change {
+pub(super) fn rejected_change(subject: RiskSubject<'_>, why: &str) -> Change {
+    let advice = if subject.kind == "Cluster" {
+        "fix the reported problem, which may be a field that another field manager keeps; do not delete the Cluster, \
+         because that deletes its volumes"
+    } else {
+        "fix the reported problem; if the field is immutable, delete the object and apply it again"
+    };
     // Nothing running is affected, but the rollout will fail, so no gate may pass it.
-    let rating = RiskRating::new(Risk::Recreate, format!("the API server refuses this object: {why}"))
-        .by("fix the reported problem; if the field is immutable, delete the object and apply it again");
+    let rating = RiskRating::new(Risk::Recreate, format!("the API server refuses this object: {why}")).by(advice);
     Change {
         at: String::new(),
         what: ChangeKind::Changed,
         before: None,
         after: None,
         owner: None,
-        graded: rating,
+        graded: rate_expected_refusal(why).unwrap_or(rating),
     }
 }
 
@@ -134,6 +140,7 @@ pub(super) fn merge_dry_run(
     let rendered = CompareSettings {
         unmanaged: true,
         manager: against.manager,
+        region: against.region,
         ..CompareSettings::RENDERED
     };
     let mut all = compare_object(subject, applied, live, &rendered);

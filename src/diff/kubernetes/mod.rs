@@ -34,6 +34,8 @@ use crate::document::{Path, Source, plain, yaml};
 use crate::render::{ArtifactKind, ArtifactSet, Selection};
 use crate::state::{DryRunResults, Dump, ObjectId as Id, Tree};
 
+pub(super) use backups::run_interval;
+pub(super) use cloudnative::archives::ClusterArchive;
 #[cfg(feature = "live")]
 pub(crate) use equal::scalars_equal;
 pub(super) use existence::pruned_by;

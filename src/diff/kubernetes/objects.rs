@@ -9,10 +9,10 @@ use super::compare::{CompareSettings, compare_object};
 use super::defaults::strip_server_fields;
 use super::existence::{self, RemainingObjects, scale_target};
 use super::pods::{self, ClusterPods};
-use super::subject::{RiskSubject, has_owner, string_at};
+use super::subject::{ComparedObjects, RiskSubject, has_owner, string_at};
 use super::{DeployedObject, RenderedDiffObject, cloudnative, lifecycle, protection, recovered, redirects};
 use crate::blueprint::Blueprint;
-use crate::diff::{Change, ChangeKind, Comparison, Difference, RiskRating};
+use crate::diff::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
 use crate::state::{DryRunResults, HAGEN, ObjectId as Id};
 
 /// The evidence that a cluster adds to the objects that a tree would have.
@@ -37,6 +37,10 @@ pub(super) struct RegionSides<'a> {
 /// A field of others is rated by its removal, which an apply does not bring about. Without the condition, the reason
 /// would read as the effect of the apply.
 fn qualify_foreign_reason(change: &mut Change) {
+    // These are rated together with the plugin that replaces them. Removing the archive by itself would discard WAL.
+    if ["spec.backup.barmanObjectStore", "spec.backup.retentionPolicy"].contains(&change.at.as_str()) {
+        return;
+    }
     if matches!(change.what, ChangeKind::Foreign(_)) && change.graded.is_rated() {
         change.graded.why = format!("if this field is removed: {}", change.graded.why).into();
     }
@@ -48,6 +52,11 @@ impl RegionSides<'_> {
         let mut all = Comparison::default();
         let cluster = self.cluster.as_ref();
         let shown: Vec<&Value> = self.old.values().map(|old| old.object).collect();
+        let wanted: Vec<&Value> = self.rendered.values().map(|rendered| &rendered.value).collect();
+        let region = ComparedObjects {
+            old: &shown,
+            new: &wanted,
+        };
         let scaled: BTreeSet<Id> = self
             .rendered
             .values()
@@ -68,14 +77,28 @@ impl RegionSides<'_> {
                 deployed: cluster.is_some(),
                 selected: &selected,
                 manager: cluster.map_or(HAGEN, |cluster| cluster.manager),
+                region,
             };
             let dry_run = cluster.and_then(|cluster| cluster.queried.iter().find_map(|it| it.outcomes.get(id)));
             let mut changes = match old {
                 Some(old) => compare_object(RiskSubject::of(new), new, old, &settings),
                 None => {
-                    let rating = balancers
+                    let mut rating = balancers
                         .rate_successor(new)
                         .unwrap_or_else(|| existence::rate_creation(new, &shown, settings.former.is_some()));
+                    // An unrated doubt must not replace a loss that a rule has found.
+                    if let Some(second) = existence::rate_second_cluster(self.blueprint, new, region)
+                        && (second.is_rated() || rating.risk < second.risk)
+                    {
+                        rating = second;
+                    }
+                    if !settings.deployed && rating.risk == Risk::None && self.may_exist_already(id) {
+                        rating = RiskRating::unrated(format!(
+                            "the takeover of {} is not checked, because rendered output does not show the existing \
+                             Cluster; compare with its manifests, a dump or `--live`",
+                            id.shown()
+                        ));
+                    }
                     vec![Change {
                         after: Some(new.clone()),
                         ..whole_change(ChangeKind::Missing, rating)
@@ -93,7 +116,7 @@ impl RegionSides<'_> {
             changes.extend(
                 dry_run
                     .and_then(|outcome| outcome.as_ref().err())
-                    .map(|why| lifecycle::rejected_change(why)),
+                    .map(|why| lifecycle::rejected_change(RiskSubject::of(new), why)),
             );
             if let Some(old) = old {
                 cloudnative::add_split_advice(new, &mut changes);
@@ -131,6 +154,15 @@ impl RegionSides<'_> {
         }
         self.rate_redirects(&mut all);
         all
+    }
+
+    /// Whether `instance.id` names this Cluster in its primary region, as it does for a takeover.
+    fn may_exist_already(&self, id: &Id) -> bool {
+        let mut clusters = self.blueprint.postgres.iter();
+        id.kind == "Cluster"
+            && clusters.any(|cluster| {
+                cluster.spec.cluster_id() == Some(id.name.as_str()) && cluster.primary_region == self.region
+            })
     }
 
     fn rate_redirects(&self, comparison: &mut Comparison) {

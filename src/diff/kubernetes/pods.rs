@@ -375,7 +375,7 @@ fn matches_selector(selector: &Value, labels: Option<&Value>) -> bool {
 
 /// Whether a policy is about a direction: without `policyTypes`, always about ingress, and about egress if it has such
 /// rules.
-fn covers_direction(policy: &Value, direction: &str) -> bool {
+pub(super) fn covers_direction(policy: &Value, direction: &str) -> bool {
     match policy
         .pointer("/spec/policyTypes")
         .and_then(Value::as_array)

@@ -3,8 +3,9 @@
 use serde_json::Value;
 
 use super::backups;
+use super::keys::item_key;
 use super::owners::{FieldOwner, Owners};
-use super::subject::{ARGO_OPTIONS, FLUX_PRUNE, RiskSubject};
+use super::subject::{ARGO_OPTIONS, FLUX_PRUNE, RiskSubject, is_from_hagen};
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::GitOpsTool;
 use crate::diff::path::format_path;
@@ -67,14 +68,16 @@ pub(super) fn prunable_rating() -> RiskRating {
 }
 
 /// The rating of a field below `spec`, if this value of it switches protection off.
-fn rate_switch_field(subject: RiskSubject<'_>, keys: &[&str], value: &Value) -> Option<RiskRating> {
+pub(super) fn rate_switch_field(subject: RiskSubject<'_>, keys: &[&str], value: &Value) -> Option<RiskRating> {
     let (risk, why) = match (subject.kind, keys) {
         ("CronJob" | "ScheduledBackup", ["suspend"]) if value == true => return backups::stopped_rating(subject),
-        ("CronJob" | "ScheduledBackup", ["schedule"]) if backups::never_runs(value) => {
+        ("CronJob" | "ScheduledBackup", ["schedule"]) if backups::never_runs(subject.kind, value) => {
             return backups::stopped_rating(subject);
         }
+        // The webhook derives it from `cnpg.io/skipWalArchiving`, which has its own rating.
+        ("Cluster", ["postgresql", "parameters", "archive_mode"]) => return None,
         ("Cluster", ["postgresql", "parameters", name]) => return content::parameter_drift(name, value),
-        ("Cluster", ["plugins", "enabled" | "isWALArchiver"]) if value == false => {
+        ("Cluster", ["plugins", "enabled"]) if value == false => {
             (Risk::DataLoss, "the plugin is switched off, so WAL is not archived")
         }
         ("Cluster", ["probes", "liveness", "isolationCheck", "enabled"]) if value == false => (
@@ -129,6 +132,16 @@ fn collect_switches<'a>(
         ["spec", keys @ ..] => rate_switch_field(subject, keys, live),
         _ => None,
     };
+    let mut items = Vec::new();
+    for (at, item) in array_or_empty(live).iter().enumerate() {
+        let Some(name) = item_key(&keys, item) else {
+            items.push((Step::Index(at), &rendered[at], item));
+            continue;
+        };
+        let mut candidates = array_or_empty(rendered).iter();
+        let counterpart = candidates.find(|other| item_key(&keys, other).as_ref() == Some(&name));
+        items.push((Step::Item(name), counterpart.unwrap_or(&Value::Null), item));
+    }
     found.extend(rating.map(|rating| ProtectionSwitch {
         steps: steps.clone(),
         value: live,
@@ -139,10 +152,6 @@ fn collect_switches<'a>(
         .into_iter()
         .flatten()
         .map(|(key, it)| (Step::Key(key.clone()), &rendered[key], it));
-    let items = array_or_empty(live)
-        .iter()
-        .enumerate()
-        .map(|(at, item)| (Step::Index(at), &rendered[at], item));
     for (step, rendered, live) in fields.chain(items) {
         steps.push(step);
         collect_switches(subject, steps, (rendered, live), found);
@@ -160,7 +169,9 @@ pub(super) fn add_drift(
     let subject = RiskSubject::of(if rendered.is_null() { live } else { rendered });
     let mut switches = Vec::new();
     collect_switches(subject, &mut Vec::new(), (rendered, live), &mut switches);
-    for name in [FLUX_PRUNE, ARGO_OPTIONS].into_iter().filter(|_| subject.holds_data()) {
+    // A datastore that hagen is taking over never had these annotations, so it has not lost them.
+    let was_protected = subject.holds_data() && is_from_hagen(live);
+    for name in [FLUX_PRUNE, ARGO_OPTIONS].into_iter().filter(|_| was_protected) {
         let [wanted, value] = [rendered, live].map(|object| &object["metadata"]["annotations"][name]);
         if prevents_pruning(name, wanted) && !prevents_pruning(name, value) {
             let steps = ["metadata", "annotations", name]

@@ -58,7 +58,9 @@ fn rate_metadata(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRating> 
         {
             protection::prunable_rating()
         }
-        ["annotations", name] => protection::rate_switch_annotation(name, field.after).unwrap_or(descriptive),
+        ["annotations", name] => protection::rate_switch_annotation(name, field.after)
+            .or_else(|| cloudnative::rate_annotation(field, name))
+            .unwrap_or(descriptive),
         _ => descriptive,
     })
 }

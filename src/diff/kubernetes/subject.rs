@@ -64,6 +64,14 @@ impl<'a> RiskSubject<'a> {
 }
 
 fn store_part(object: &Value) -> Option<StorePart> {
+    // The `kubernetes` block can set any label on these.
+    if string_at(object, "/apiVersion").starts_with("postgresql.cnpg.io/") {
+        match string_at(object, "/kind") {
+            "Cluster" => return Some(StorePart::Postgres),
+            "ScheduledBackup" => return Some(StorePart::Backup),
+            _ => {}
+        }
+    }
     // An imported object keeps its own labels, which may use the same words.
     if !object["metadata"]["annotations"][ADOPTED].is_null() {
         return None;
@@ -84,11 +92,18 @@ fn store_part(object: &Value) -> Option<StorePart> {
             }
         }
         "job" if program == "redis" && container == "backup" => StorePart::Snapshot,
-        "job" if container == "backup" || object["kind"] == "ScheduledBackup" => StorePart::Backup,
+        "job" if container == "backup" => StorePart::Backup,
         "job" if matches!(container, "verify" | "test-restore") => StorePart::RestoreTest,
         "job" => StorePart::Upkeep,
         _ => return None,
     })
+}
+
+/// All objects of a region, for the fields that refer to another object.
+#[derive(Clone, Copy)]
+pub(crate) struct ComparedObjects<'a> {
+    pub old: &'a [&'a Value],
+    pub new: &'a [&'a Value],
 }
 
 /// A changed field. It does not say which source showed it, so no rule can depend on that.
@@ -103,6 +118,7 @@ pub(super) struct ChangedField<'a> {
     /// The whole objects, with their defaults.
     pub old: &'a Value,
     pub new: &'a Value,
+    pub region: ComparedObjects<'a>,
 }
 
 impl ChangedField<'_> {
@@ -148,6 +164,10 @@ pub(super) fn pod_template(object: &Value) -> Option<&Value> {
     object
         .pointer("/spec/template")
         .or_else(|| object.pointer("/spec/jobTemplate/spec/template"))
+}
+
+pub(super) fn is_from_hagen(object: &Value) -> bool {
+    object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "hagen"
 }
 
 /// Whether a controller made the object.

@@ -133,7 +133,13 @@ impl ClusterReader {
         for known in kinds.values().flatten() {
             // Anybody's autoscaler may work against a rendered workload.
             let is_autoscaler = matches!(&*known.resource.kind, "HorizontalPodAutoscaler" | "ScaledObject");
-            let selector = if is_autoscaler { "" } else { cluster.selector.as_str() };
+            // A Cluster that hagen takes over has its archive and its pools in objects without hagen's labels.
+            let is_of_database = matches!(&*known.resource.kind, "Cluster" | "ObjectStore" | "Pooler");
+            let selector = if is_autoscaler || is_of_database {
+                ""
+            } else {
+                cluster.selector.as_str()
+            };
             match self.list_labelled(known, selector, &cluster.objects).await {
                 Ok(found) => objects.extend(
                     found

@@ -258,6 +258,31 @@ node-pool:
         spec:
           affinity: {nodeSelector: {pool: data}, tolerations: [{key: data}]}
           managed: {roles: [{name: reports, login: true}]}
+taken-over:
+  extends: cnpg
+  platform: {sharedNamespace: true}
+  postgres:
+    main:
+      instance: {id: shop-db}
+      database: shop
+      user: shop
+      image: example.com/postgis:16.4
+      resources: null
+      pool: {kind: none, size: null}
+      backup: {retention: null, path: /cnpg, serverNames: {us-east-1: shop-db}}
+      kubernetes:
+        keep: [pods, settings, network]
+        spec: {walStorage: {size: 5Gi}}
+own-settings:
+  postgres: {main: {backup: {retention: 30d}, credentials: {application: {secret: shop-login, key: password}}}}
+observed:
+  postgres:
+    main:
+      kubernetes:
+        observed:
+          places: [{zone: us-east-1a}, {zone: us-east-1b}, {zone: us-east-1c}]
+          helpers: {pooler: {role: proxy, places: [{zone: us-east-1a}]}}
+          backups: {nightly: {maxAge: 2d}}
 fenced:
   postgres: {main: {fence: true}}
 pair:

@@ -64,7 +64,7 @@ impl<'a> AddressResolver<'a> {
             }
             // Any other Service in the namespace is not an address of this datastore.
             hosts.retain(|host| match (host.local_service(namespace), &store.object) {
-                (Some(service), Some(object)) => service.starts_with(object),
+                (Some(service), Some(object)) => !store.has_chosen_name && service.starts_with(object),
                 _ => true,
             });
             passed.extend(hosts.into_iter().map(|mention| (mention.host, store)));

@@ -6,7 +6,8 @@ use serde_json::Value;
 
 use crate::blueprint::names::{INSTANCE, env_prefix};
 use crate::blueprint::{Blueprint, Need, NeedTarget, Postgres, Redis, Service, raw};
-use crate::diff::kubernetes::subject::{RiskSubject, StorePart};
+use crate::diff::kubernetes::cloudnative::service_names;
+use crate::diff::kubernetes::subject::{RiskSubject, StorePart, is_from_hagen};
 use crate::knowledge::engines::KnownEngine;
 use crate::knowledge::keys::{EngineHint, mentions_store, qualifying_words};
 use crate::kubernetes::tree::{ObjectTree, str_or_empty};
@@ -18,6 +19,8 @@ const ADDRESS_ENDINGS: [&str; 5] = ["_READER_HOST", "_HOST", "_NODES", "_SENTINE
 pub(super) struct NeededStore {
     /// The name of its objects, if hagen runs it.
     pub object: Option<String>,
+    /// Whether `instance.id` chose that name, so that unrelated Services may start with it.
+    pub has_chosen_name: bool,
     pub engine: EngineHint,
     pub is_cache: bool,
 }
@@ -106,7 +109,9 @@ impl StoreDirectory {
         match subject.kind {
             "Cluster" if subject.is_cnpg() => {
                 let entry = |ending: &str| (format!("{name}-{ending}"), name.to_owned());
-                self.by_service.extend(["rw", "ro", "r"].map(entry));
+                let services = service_names(object).into_iter();
+                self.by_service
+                    .extend(services.map(|service| (service, name.to_owned())));
                 self.by_secret.extend(["app", "superuser"].map(entry));
             }
             "Pooler" if subject.is_cnpg() => {
@@ -200,6 +205,7 @@ impl NeededStore {
     fn from_postgres(cluster: &Postgres) -> Self {
         Self {
             object: cluster.is_self_hosted().then(|| cluster.object()),
+            has_chosen_name: cluster.spec.cluster_id().is_some(),
             engine: EngineHint::Postgres,
             is_cache: false,
         }
@@ -208,12 +214,9 @@ impl NeededStore {
     fn from_redis(redis: &Redis) -> Self {
         Self {
             object: redis.is_self_hosted().then(|| redis.object()),
+            has_chosen_name: false,
             engine: EngineHint::Redis,
             is_cache: matches!(redis.spec.usage, raw::Usage::Cache | raw::Usage::Pubsub),
         }
     }
-}
-
-pub(super) fn is_from_hagen(object: &Value) -> bool {
-    object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "hagen"
 }

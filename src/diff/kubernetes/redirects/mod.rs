@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::subject::RiskSubject;
+use super::subject::{RiskSubject, is_from_hagen};
 use crate::blueprint::Blueprint;
 use crate::blueprint::names::{ADOPTED, NAME};
 use crate::diff::lasting::{is_routine, variable_name};
@@ -22,7 +22,7 @@ use crate::kubernetes::kinds::pod_field;
 use crate::kubernetes::tree::str_or_empty;
 use crate::state::ObjectId as Id;
 use destinations::AddressResolver;
-use directory::{StoreDirectory, is_from_hagen};
+use directory::StoreDirectory;
 use evidence::{RedirectEvidence, StoreRedirect, WorkloadSides};
 use settings::{ConfigObjects, SettingKey, WorkloadSettings};
 

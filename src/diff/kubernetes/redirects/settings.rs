@@ -8,8 +8,8 @@ use std::fmt;
 
 use serde_json::{Map, Value, json};
 
-use super::directory::is_from_hagen;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
+use crate::diff::kubernetes::subject::is_from_hagen;
 use crate::diff::kubernetes::subject::pod_template;
 use crate::knowledge::keys::mentions_certificate;
 use crate::knowledge::setting::SettingName;
