@@ -38,6 +38,7 @@ use crate::state::running::RunningSources;
 use cluster::ClusterObjects;
 use draft::Draft;
 use kinds::is_workload;
+use managed::Takeovers;
 use namespaces::SystemDraft;
 use naming::is_name;
 use objects::{NamespaceObjects, array_or_empty, str_or_empty};
@@ -71,10 +72,20 @@ pub(crate) struct Imported {
     pub is_empty: bool,
     /// The services that `--managed` leaves adopted, each with the reason.
     pub misfits: BTreeMap<String, String>,
+    /// What `--managed` does with each CloudNativePG Cluster, and what the user must do before the first apply.
+    pub cluster_notes: Vec<String>,
 }
 
-/// Returns the managed services of an imported text that validation refuses, each with the reason.
-pub(crate) type MisfitFinder = fn(&str, &LocatedOrigins) -> BTreeMap<String, String>;
+/// What hagen refuses in an imported text.
+#[derive(Default)]
+pub(crate) struct ImportRefusals {
+    /// The managed services with an error, each with the reason.
+    pub services: BTreeMap<String, String>,
+    /// Every error in the text and in its rendered files, also those that a repair would remove.
+    pub errors: Vec<String>,
+}
+
+pub(crate) type MisfitFinder = fn(&str, &LocatedOrigins) -> ImportRefusals;
 
 #[derive(Clone, Copy)]
 pub(crate) enum ImportMode {
@@ -83,10 +94,14 @@ pub(crate) enum ImportMode {
 }
 
 /// The section `stores`.
-fn render_stores(stores: &[ImportedStore]) -> String {
+fn render_stores(stores: &[ImportedStore], takeovers: &Takeovers) -> String {
     let mut out = writing::CommentedYaml::default();
-    for (at, store) in stores.iter().enumerate() {
+    let left = stores.iter().filter(|store| !takeovers.taken.contains_key(&store.name));
+    for (at, store) in left.enumerate() {
         out.push_line(if at == 0 { "\nstores:" } else { "" });
+        if let Some(reason) = takeovers.left.get(&store.name) {
+            out.push_paragraph(2, &format!("It stays in `stores`: {reason}."));
+        }
         store.notes.iter().for_each(|note| out.push_comment(2, note));
         let mut spec = serde_json::json!(store.spec);
         rest::remove_nulls(&mut spec);
@@ -222,6 +237,7 @@ pub(crate) fn import_blueprint(
         services,
         stores,
         unread,
+        region,
         ..
     } = draft;
     let proposals = proposals::render_proposals(&sources.others);
@@ -230,27 +246,39 @@ pub(crate) fn import_blueprint(
         return Err(explain_empty(&sources, &scope, options.namespaces, unread.first()));
     }
     let head = header::render_header(objects, &regions, scope.is_assumed, &conflicts, introduction);
-    let tail = [
-        render_stores(&stores),
-        places,
-        render_unread(&unread),
-        render_footer(objects, &services, &left_out),
-        proposals,
-    ]
-    .concat();
-
-    // Each round leaves at least one more service adopted.
-    let text = loop {
-        let text = format!("{head}{}{tail}", services::render_services(&services, &conversions));
-        let ImportMode::Managed(find_misfits) = mode else {
-            break text;
-        };
-        if !managed::reject_services(&mut conversions, &find_misfits(&text, &origins)) {
-            break text;
-        }
+    let render = |conversions: &managed::Conversions<'_>, takeovers: &Takeovers| {
+        [
+            head.as_str(),
+            &services::render_services(&services, conversions, takeovers),
+            &takeovers.render_sections(),
+            &render_stores(&stores, takeovers),
+            &places,
+            &render_unread(&unread),
+            &render_footer(objects, &services, takeovers, &left_out),
+            &proposals,
+        ]
+        .concat()
     };
+
+    let mut takeovers = Takeovers::default();
+    if let ImportMode::Managed(find_misfits) = mode {
+        // The services settle first, so that every further error is due to a Cluster. Each round leaves at least one
+        // more service adopted.
+        let known = loop {
+            let refusals = find_misfits(&render(&conversions, &takeovers), &origins);
+            if !managed::reject_services(&mut conversions, &refusals.services) {
+                break refusals.errors;
+            }
+        };
+        takeovers = Takeovers::new(objects, &stores, &region);
+        takeovers.leave_refused(|tried| {
+            let errors = find_misfits(&render(&conversions, tried), &origins).errors;
+            errors.into_iter().find(|error| !known.contains(error))
+        });
+    }
     Ok(Imported {
-        text,
+        text: render(&conversions, &takeovers),
+        cluster_notes: takeovers.list_notes(),
         origins,
         misfits: conversions
             .into_iter()
@@ -269,6 +297,7 @@ pub(crate) fn import_blueprint(
 fn render_footer(
     objects: &NamespaceObjects<'_>,
     services: &BTreeMap<&str, ImportedWorkload>,
+    takeovers: &Takeovers,
     left: &[String],
 ) -> String {
     const GENERATED_KINDS: [&str; 9] = [
@@ -285,6 +314,7 @@ fn render_footer(
     let related: BTreeSet<(&str, &str)> = services
         .values()
         .flat_map(|item| &item.objects)
+        .chain(takeovers.taken.values().flat_map(|takeover| &takeover.objects))
         .map(|(kind, name)| (*kind, name.as_str()))
         .collect();
     let mut kinds: BTreeMap<&str, Vec<&str>> = BTreeMap::new();

@@ -10,7 +10,7 @@ use super::origins::LocatedOrigins;
 use super::writing::CommentedYaml;
 use crate::diagnostics::{Diagnostic, Level, Place, limit};
 use crate::document::node::Entry;
-use crate::document::{Document, Node, NodeKind, Path, Span, Step, plain};
+use crate::document::{Document, Node, Path, Step, plain};
 use crate::path;
 
 /// The fields of a service on which no verdict rests, once its needs are known.
@@ -113,6 +113,18 @@ pub(crate) fn find_refused_services(document: &Document, problems: &[Diagnostic]
     refused
 }
 
+/// Each error with its id and field, which stay the same when other entries move its line.
+pub(crate) fn describe_errors(document: &Document, problems: &[Diagnostic]) -> Vec<String> {
+    let mut errors = Vec::new();
+    for problem in problems {
+        if problem.level == Level::Error && problem.id != limit::STOPPED {
+            let field = written_field(&document.root, &problem.primary.place);
+            errors.push(format!("{} ({} at `{field}`)", problem.title, problem.id));
+        }
+    }
+    errors
+}
+
 fn record_in_service(adopted: &mut Value, (steps, removed): (&[Step], Value), note: String, object: Option<&str>) {
     let mut keys = steps.iter().filter_map(|step| {
         if let Step::Key(key) = step {
@@ -155,29 +167,12 @@ fn remove_field(value: &mut Value, steps: &[Step]) -> Value {
 fn written_field(root: &Node, place: &Place) -> Path {
     let at = match place {
         Place::Key(at) | Place::Value(at) => at.clone(),
-        Place::Span(span) => path_of_span(root, *span, Path::root()),
+        Place::Span(span) => root.path_of_span(*span, Path::root()),
     };
     let is_field = |at: &Path| matches!(at.steps().last(), Some(Step::Key(_))) && root.locate(at).whole;
     std::iter::successors(Some(at), Path::parent)
         .find(is_field)
         .unwrap_or_default()
-}
-
-fn path_of_span(node: &Node, span: Span, at: Path) -> Path {
-    let inner = match &node.kind {
-        NodeKind::Scalar(_) => None,
-        NodeKind::List(items) => {
-            let index = items
-                .partition_point(|item| item.span.start <= span.start)
-                .checked_sub(1);
-            index.map(|index| (&items[index], at.index(index)))
-        }
-        NodeKind::Map(entries) => {
-            let before = &entries[..entries.partition_point(|entry| entry.key_span.start <= span.start)];
-            before.last().map(|entry| (&entry.value, at.key(&entry.key)))
-        }
-    };
-    inner.map_or(at, |(node, at)| path_of_span(node, span, at))
 }
 
 /// The bytes from the line of a key to the last line that is indented further.

@@ -41,6 +41,18 @@ impl CommentedYaml {
         self.push_line(format!("{:indent$}# {text}", "").trim_end());
     }
 
+    /// A comment that may need several lines.
+    pub(super) fn push_paragraph(&mut self, indent: usize, text: &str) {
+        let mut line = String::new();
+        for word in text.split_inclusive(' ') {
+            if indent + "# ".len() + line.len() + word.len() > WIDTH {
+                self.push_comment(indent, &std::mem::take(&mut line));
+            }
+            line.push_str(word);
+        }
+        self.push_comment(indent, &line);
+    }
+
     pub(super) fn push_entry(&mut self, indent: usize, key: &str, value: &Value) {
         self.push_value(format!("{:indent$}{}:", "", yaml_string(key)), indent, value);
     }

@@ -40,7 +40,7 @@ fn import(manifests: &str) -> Shell {
 #[test]
 fn a_workload_gains_protections_and_keeps_what_it_relies_on() {
     let shell = import(WEB);
-    assert!(shell.read("b.yaml").contains("Pods will restart"));
+    assert!(shell.read("b.yaml").contains("pods of services will restart"));
     assert_eq!(
         shell.object(MAIN, "Deployment", "web")["spec"]["selector"],
         json!({"matchLabels": {"app": "web"}})

@@ -1,5 +1,6 @@
 //! `hagen import`. The consumer `shop` runs it against a real API server.
 
+mod clusters;
 mod managed;
 
 use crate::support::{RunResult, Shell};

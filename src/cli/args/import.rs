@@ -28,7 +28,8 @@ pub struct Import {
     #[arg(short, long, value_name = "NAME")]
     pub namespace: Option<String>,
     /// Import workloads as managed services, with a `kubernetes` block instead of `adopted`. They gain hagen's
-    /// protections, and their pods restart. A workload that hagen cannot manage stays adopted.
+    /// protections, and their pods restart. A workload that hagen cannot manage stays adopted. CloudNativePG
+    /// Clusters are taken over in place, under `postgres`.
     #[arg(long)]
     pub managed: bool,
     /// The file to write, instead of standard output. hagen does not overwrite a file.

@@ -87,11 +87,18 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
             "note: {object} is assessed, but not rendered; its comment in the blueprint gives the reason"
         )));
     }
+    for note in &imported.cluster_notes {
+        output.note(&report::one_line(&format!("note: {note}")));
+    }
     imported
         .gaps
         .iter()
         .for_each(|gap| output.note(&report::one_line(&format!("not read: {gap}"))));
-    let stores = match loaded.blueprint.as_ref().map_or(0, |it| it.declared_stores().count()) {
+    let stores = match loaded
+        .blueprint
+        .as_ref()
+        .map_or(0, |it| it.declared_stores().count() + it.postgres.len())
+    {
         0 => String::new(),
         1 => " and 1 datastore".to_owned(),
         count => format!(" and {count} datastores"),

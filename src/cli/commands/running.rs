@@ -1,6 +1,6 @@
 //! Loads a running system as a blueprint, for `assess`, `graph` and `import`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::source_error::to_failure;
@@ -12,7 +12,7 @@ use crate::cli::output::Console;
 use crate::cli::{Failure, inputs};
 use crate::diff::Masks;
 use crate::import::origins::LocatedOrigins;
-use crate::import::{self, ImportMode, ImportOptions, Imported, NamespaceChoice, repair};
+use crate::import::{self, ImportMode, ImportOptions, ImportRefusals, Imported, NamespaceChoice, repair};
 use crate::kubernetes::tree::ObjectTree;
 use crate::loading;
 use crate::state::QueryOptions;
@@ -207,21 +207,28 @@ pub(super) fn remove_refused_values(imported: &mut Imported) -> Result<(), Failu
     Ok(())
 }
 
-/// Repairs the rest of a copy on the way, because its errors would hide those of the managed services.
-fn find_misfits(text: &str, origins: &LocatedOrigins) -> BTreeMap<String, String> {
+/// Repairs the rest of a copy on the way, because its errors would hide those of the managed services and Clusters.
+fn find_misfits(text: &str, origins: &LocatedOrigins) -> ImportRefusals {
+    let mut refusals = ImportRefusals::default();
     let mut text = text.to_owned();
     for _ in 0..MAX_ROUNDS {
         let Ok(loaded) = load_imported(&text, &[], None) else {
             break;
         };
-        let refused = repair::find_refused_services(&loaded.document, &loaded.problems);
-        if !refused.is_empty() {
-            return refused;
+        let errors = match &loaded.blueprint {
+            Some(blueprint) => rendering::verification_errors(blueprint).unwrap_or_else(|it| vec![it.to_string()]),
+            None => repair::describe_errors(&loaded.document, &loaded.problems),
+        };
+        let masked = errors.iter().map(|error| Masks::default().text(error).to_string());
+        refusals.errors.extend(masked);
+        refusals.services = repair::find_refused_services(&loaded.document, &loaded.problems);
+        if !refusals.services.is_empty() {
+            break;
         }
         let Some(repaired) = repair::remove_refused(&loaded.document, &loaded.problems, origins) else {
             break;
         };
         text = repaired;
     }
-    BTreeMap::new()
+    refusals
 }

@@ -8,7 +8,7 @@ use crate::blueprint::block::KeptPart;
 use crate::import::rest::{JsonFields, insert_nonempty, take_map};
 use crate::import::workload::{ImportedWorkload, KEPT_SCHEDULE};
 
-/// The reason why a workload stays adopted, as a clause.
+/// The reason why a workload stays adopted, or a Cluster in `stores`, as a clause.
 pub(in crate::import) struct Misfit(pub String);
 
 /// An entry of `services`.

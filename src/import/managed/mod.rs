@@ -4,7 +4,9 @@
 
 mod container;
 mod conversion;
+mod observed;
 mod placement;
+mod postgres;
 mod service;
 
 use std::collections::BTreeMap;
@@ -20,13 +22,14 @@ use crate::blueprint::names::{ARGO_WAVE, IDENTITY_LABELS};
 use crate::kubernetes::selector::selects_labels;
 use conversion::Conversion;
 pub(super) use conversion::{ManagedService, Misfit};
+pub(super) use postgres::Takeovers;
 
 /// The kinds that only this import reads.
 pub(crate) const MANAGED_KINDS: [(&str, &str); 1] = [("policy", "PodDisruptionBudget")];
 
 /// The comments at the top of the blueprint.
 pub(super) const HEADER: [&str; 10] = [
-    "Pods will restart when you apply this. Review the changes with `hagen diff` first.",
+    "The pods of services will restart when you apply this. Review the changes with `hagen diff` first.",
     "Services without `adopted` get topology spread constraints, a PodDisruptionBudget and a short",
     "`tolerationSeconds` for lost nodes. If they have a port, they also get a preStop delay.",
     "`kubernetes.keep` lists the settings that hagen leaves unchanged.",
@@ -151,7 +154,9 @@ impl Conversion<'_> {
         let mut budgets = objects.of_kind("PodDisruptionBudget");
         let exists = budgets
             .any(|(name, it)| name == workload.name || selects_labels(&it["spec"]["selector"], &workload.labels));
-        self.keep_if(exists, KeptPart::DisruptionBudget);
+        // CloudNativePG overwrites or deletes a budget that has the name of a Cluster.
+        let is_reserved = objects.find("Cluster", &workload.name).is_object();
+        self.keep_if(exists || is_reserved, KeptPart::DisruptionBudget);
     }
 
     fn convert_metadata(&mut self) {

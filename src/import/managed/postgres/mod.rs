@@ -1,0 +1,121 @@
+//! Turns each CloudNativePG Cluster into an entry of `postgres`, which applies over what runs.
+//!
+//! A Cluster is taken over with all of its values, or it stays in `stores`.
+
+mod archive;
+mod cluster;
+mod destination;
+mod schedule;
+mod takeover;
+mod written;
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::conversion::Misfit;
+use crate::blueprint::declared_stores::RunBy;
+use crate::import::draft::ImportedStore;
+use crate::import::objects::NamespaceObjects;
+use crate::import::writing::CommentedYaml;
+use takeover::ClusterTakeover;
+
+/// What the user must know about every takeover.
+const ADVICE: [&str; 2] = [
+    "Deleting a Cluster deletes its volumes. Before you remove a Cluster, ObjectStore or ScheduledBackup from Helm, \
+     Flux or Argo CD, stop that tool from deleting it: follow \"Handing over a Cluster\" in docs/import.md. Never run \
+     `helm uninstall`.",
+    "To get the database alerts, add `monitoring: {runbooks: URL}`, with the address at which you publish the rendered \
+     runbooks.",
+];
+
+/// The Clusters of an import, by their names in the blueprint.
+#[derive(Default)]
+pub(in crate::import) struct Takeovers {
+    pub taken: BTreeMap<String, ClusterTakeover>,
+    /// Those that stay in `stores`, each with the reason.
+    pub left: BTreeMap<String, String>,
+}
+
+impl Takeovers {
+    pub(in crate::import) fn new(objects: &NamespaceObjects<'_>, stores: &[ImportedStore], region: &str) -> Self {
+        let mut all = Self::default();
+        for store in stores.iter().filter(|it| it.spec.run_by == Some(RunBy::CloudnativePg)) {
+            match cluster::convert_cluster(objects, store, region) {
+                Ok(takeover) => {
+                    all.taken.insert(store.name.clone(), takeover);
+                }
+                Err(Misfit(reason)) => {
+                    all.left.insert(store.name.clone(), reason);
+                }
+            }
+        }
+        all
+    }
+
+    /// Leaves each Cluster in `stores` that adds an error to the blueprint. The error may lie in a client or in another
+    /// Cluster, so its place does not tell the cause; adding the Clusters one by one does.
+    pub(in crate::import) fn leave_refused(&mut self, find_new_error: impl Fn(&Self) -> Option<String>) {
+        if self.taken.is_empty() || find_new_error(self).is_none() {
+            return;
+        }
+        for (name, takeover) in std::mem::take(&mut self.taken) {
+            self.taken.insert(name.clone(), takeover);
+            if let Some(reason) = find_new_error(self) {
+                self.taken.remove(&name);
+                self.left.insert(name, reason);
+            }
+        }
+    }
+
+    /// The sections `postgres` and `backup`.
+    pub(in crate::import) fn render_sections(&self) -> String {
+        if self.taken.is_empty() {
+            return String::new();
+        }
+        let mut out = CommentedYaml::default();
+        out.push_line("");
+        ADVICE.iter().for_each(|advice| out.push_paragraph(0, advice));
+        for (at, (name, takeover)) in self.taken.iter().enumerate() {
+            out.push_line(if at == 0 { "postgres:" } else { "" });
+            for note in takeover.warnings.iter().chain(&takeover.notes) {
+                out.push_paragraph(2, note);
+            }
+            out.push_entry(2, name, &Value::Object(takeover.fields.clone()));
+        }
+
+        let archived = self.taken.iter().filter(|(_, it)| !it.destination.is_empty());
+        for (at, (name, takeover)) in archived.enumerate() {
+            if at == 0 {
+                out.push_line("");
+                out.push_comment(
+                    0,
+                    "ASSUMED: each bucket encrypts its objects. Otherwise set `encryption: none`.",
+                );
+                out.push_comment(0, "Where the sources do not show the `region` of a bucket, add it.");
+                out.push_line("backup:");
+            }
+            out.push_entry(2, name, &Value::Object(takeover.destination.clone()));
+        }
+        out.into_text()
+    }
+
+    /// What the command prints about the Clusters.
+    pub(in crate::import) fn list_notes(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        for (name, reason) in &self.left {
+            notes.push(format!("{name} stays in `stores`: {reason}"));
+        }
+        for (name, takeover) in &self.taken {
+            notes.push(format!(
+                "the Cluster {} is taken over as postgres.{name}",
+                takeover.name
+            ));
+            notes.extend(takeover.warnings.iter().map(|text| format!("postgres.{name}: {text}")));
+        }
+        if !self.taken.is_empty() {
+            notes.extend(ADVICE.map(|advice| format!("postgres: {advice}")));
+        }
+        notes
+    }
+}
