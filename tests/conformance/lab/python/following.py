@@ -40,6 +40,8 @@ sys.exit(code)
 class Follower:
     """Follows a namespace while it is entered; `command` runs a rendered script beside it."""
 
+    grace_seconds = 40
+
     def __init__(self, kubelet, namespace):
         self.kubelet, self.namespace, self.path = kubelet, namespace, f"/api/v1/namespaces/{namespace}/pods"
         self.stopped, self.thread, self.known, self.pods = threading.Event(), None, {}, {}
@@ -196,7 +198,7 @@ class Follower:
         if first:
             os.kill(first, signal.SIGTERM)
         with contextlib.suppress(subprocess.TimeoutExpired):
-            process.wait(40)
+            process.wait(self.grace_seconds)
         if process.poll() is None:
             self.kubelet.kill(key)
         else:

@@ -148,7 +148,7 @@ class Prometheus:
 
     def __init__(self, me, region):
         everything = [one for file in sorted((me.home / "out" / region.name / "kubernetes").rglob("*.yaml")) for one in objects(file)]
-        monitor = next(one for one in everything if one["kind"] == "PodMonitor" and one["metadata"]["name"] == POSTGRES)
+        monitor = region.api.get(f"/apis/monitoring.coreos.com/v1/namespaces/{SYSTEM}/podmonitors/{region.postgres}")
         groups = [{**group, "interval": "5s"} for one in everything if one["kind"] == "PrometheusRule" for group in one["spec"]["groups"]]
         config = {"global": {"scrape_interval": "3s"}, "rule_files": ["rules.json"],
                   "scrape_configs": [{"job_name": "pods", "static_configs": list(targets(region, monitor))}]}

@@ -64,7 +64,8 @@ class OperatorMachines(Machines):
         user, is_sidecar = pod["spec"]["securityContext"]["runAsUser"], container["name"] == SIDECAR
         lines = [f"echo '{'pgbouncer' if is_pool else 'postgres'}:x:{user}:{user}::/tmp:/bin/sh' > etc/passwd", "mkdir -p var run tmp", "ln -s ../run var/run",
                  "touch manager", f"mount --bind {where['plugin' if is_sidecar else 'operator']}/manager manager"]
-        if is_sidecar:
+        # Of the PostgreSQL images, only the flavour `system` has barman-cloud.
+        if is_sidecar or "-system-" in container["image"]:
             lines += [f"mkdir -p .{where['barman']}", f"mount --bind {where['barman']} .{where['barman']}",
                       f"mkdir .{warm_barman.MOUNTED}", f"mount --bind {self.warm} .{warm_barman.MOUNTED}"]
         return lines + [f"mount -t overlay -o lowerdir={where['pgbouncer']}:/usr overlay usr"] * is_pool

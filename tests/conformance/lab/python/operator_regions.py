@@ -29,9 +29,10 @@ def enter():
 
 
 class Region(regions.Region):
-    """A region whose PostgreSQL the operator runs. Methods that take `name` ask another Cluster than postgres-main."""
+    """A region whose PostgreSQL the operator runs. Methods that take `name` ask another Cluster than `postgres`."""
 
     machines, follower = OperatorMachines, OperatorNodes
+    postgres = POSTGRES
 
     def controllers(self):
         self.kubelet.warm = self.lab.scratch / "warm"
@@ -61,26 +62,28 @@ class Region(regions.Region):
     def serves(self):
         return False
 
-    def cluster(self, name=POSTGRES):
-        return self.api.get(f"{CNPG}/clusters/{name}")
+    def cluster(self, name=None):
+        return self.api.get(f"{CNPG}/clusters/{name or self.postgres}")
 
-    def members(self, name=POSTGRES):
+    def members(self, name=None):
+        name = name or self.postgres
         labels = lambda pod: pod["metadata"]["labels"]
         return sorted(key for key, pod in self.nodes.pods.items() if labels(pod).get("cnpg.io/cluster") == name and labels(pod).get("cnpg.io/podRole") == "instance")
 
-    def leader(self, name=POSTGRES):
+    def leader(self, name=None):
         return self.cluster(name).get("status", {})["currentPrimary"]
 
-    def whole(self, name=POSTGRES):
+    def whole(self, name=None):
         """Whether the operator calls the Cluster healthy, and its members and pools are Ready."""
+        name = name or self.postgres
         cluster = self.cluster(name)
         status, pods = cluster.get("status", {}), [pod for pod in self.nodes.pods.values() if pod["metadata"]["labels"].get("cnpg.io/cluster") == name]
         if status.get("phase") != HEALTHY:
             raise Failure(f"{status.get('phase')}: {status.get('phaseReason', '')}")
         return status.get("readyInstances") == cluster["spec"]["instances"] and all(is_ready(pod) for pod in pods if "job-name" not in pod["metadata"]["labels"])
 
-    def sql(self, text, pod=None, name=POSTGRES):
-        return self.kubelet.execute(pod or self.leader(name), "psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-U", "postgres", "-d", SYSTEM, "-c", text).strip()
+    def sql(self, text, pod=None, name=None):
+        return self.kubelet.execute(pod or self.leader(name), "psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-U", "postgres", "-d", self.database, "-c", text).strip()
 
     def streams_from(self, other):
         source = self.sql("SELECT sender_host FROM pg_stat_wal_receiver WHERE status = 'streaming'")
@@ -90,6 +93,9 @@ class Region(regions.Region):
         """The phase of each Backup."""
         return {one["metadata"]["name"]: one.get("status", {}).get("phase") for one in self.api.items(f"{CNPG}/backups")}
 
+    def secret(self, name, key):
+        return self.lab.password(name, key)
+
     def login(self):
         """What the newest pod template of the service tells it about its database."""
         container = self.api.get(f"/apis/apps/v1/namespaces/{SYSTEM}/deployments/{SERVICE}")["spec"]["template"]["spec"]["containers"][0]
@@ -98,7 +104,7 @@ class Region(regions.Region):
             found.update(self.api.get(f"/api/v1/namespaces/{SYSTEM}/configmaps/{source['configMapRef']['name']}")["data"])
         for variable in container.get("env", []):
             secret = variable.get("valueFrom", {}).get("secretKeyRef")
-            found[variable["name"]] = self.lab.password(secret["name"], secret["key"]) if secret else variable.get("value")
+            found[variable["name"]] = self.secret(secret["name"], secret["key"]) if secret else variable.get("value")
         of = lambda end: next(value for name, value in found.items() if name.endswith(end))
         host = next((address for address, name, _ in self.proxy.names if name == of("_HOST").split(".")[0]), of("_HOST"))
         return {"host": host, "port": of("_PORT"), "user": of("_USER"), "dbname": of("_DATABASE"), "password": of("_PASSWORD"), "tcp_user_timeout": 10000}
