@@ -25,7 +25,7 @@ const OF_ALL: [&str; 7] = [
 const INSIDE: [&str; 3] = ["column", "purpose", "replication"];
 
 /// Read by templates of earlier releases only: whoever copied one still renders with it.
-const EARLIER: [&str; 9] = [
+const EARLIER: [&str; 10] = [
     "listeners",
     "fellows",
     "fence",
@@ -35,6 +35,7 @@ const EARLIER: [&str; 9] = [
     "drop_endpoint",
     "old_slot",
     "release",
+    "original",
 ];
 
 type Words = BTreeSet<String>;

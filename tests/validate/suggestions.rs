@@ -45,9 +45,11 @@ const LEADS_ON: [(&str, &str); 4] = [
 const SUGGESTION_STARTS: [&str; 4] = ["set `", "add `", "use `", "write `"];
 
 /// Fixes that start like a suggestion, but only name a field or give an item to append to a list.
-const NOT_PASTEABLE: [&str; 5] = [
+const NOT_PASTEABLE: [&str; 7] = [
     "set `edge.namespace`",
     "set `edge.gateway.listener`",
+    "set `image` and `version`",
+    "set `version` to",
     "use `crossRegion`",
     "use `kubernetes`",
     "add `{secretKey:",
