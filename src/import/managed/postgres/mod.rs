@@ -54,18 +54,29 @@ impl Takeovers {
     }
 
     /// Leaves each Cluster in `stores` that adds an error to the blueprint. The error may lie in a client or in another
-    /// Cluster, so its place does not tell the cause; adding the Clusters one by one does.
+    /// Cluster, so its place does not tell the cause; adding the Clusters in ever smaller groups does.
     pub(in crate::import) fn leave_refused(&mut self, find_new_error: impl Fn(&Self) -> Option<String>) {
-        if self.taken.is_empty() || find_new_error(self).is_none() {
+        let candidates = std::mem::take(&mut self.taken).into_iter().collect();
+        self.add_group(candidates, &find_new_error);
+    }
+
+    /// Each attempt renders the whole blueprint, so a group with an error is halved instead of tried one by one.
+    fn add_group(&mut self, group: Vec<(String, ClusterTakeover)>, find_new_error: &impl Fn(&Self) -> Option<String>) {
+        if group.is_empty() {
             return;
         }
-        for (name, takeover) in std::mem::take(&mut self.taken) {
-            self.taken.insert(name.clone(), takeover);
-            if let Some(reason) = find_new_error(self) {
-                self.taken.remove(&name);
-                self.left.insert(name, reason);
-            }
+        let names: Vec<String> = group.iter().map(|(name, _)| name.clone()).collect();
+        self.taken.extend(group);
+        let Some(reason) = find_new_error(self) else { return };
+
+        let mut suspects: Vec<_> = names.iter().filter_map(|name| self.taken.remove_entry(name)).collect();
+        if let [name] = names.as_slice() {
+            self.left.insert(name.clone(), reason);
+            return;
         }
+        let second_half = suspects.split_off(suspects.len() / 2);
+        self.add_group(suspects, find_new_error);
+        self.add_group(second_half, find_new_error);
     }
 
     /// The sections `postgres` and `backup`.
