@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::node::{Entry, Node, NodeKind, by_key};
-use super::{Path, Span};
+use super::{Path, Span, Step};
 use crate::diagnostics::{Diagnostic, Place, limit, nearest};
 
 /// Applies patches and records their effects, so that a missing field can be traced to its patch.
@@ -17,6 +17,24 @@ pub struct Merge {
 
 /// In larger maps a new key is unlikely to be a typo, and suggestions would be slow.
 const MAX_CANDIDATES: usize = 200;
+
+/// The fields that take a text or a map, so that a patch may change their type. `*` stands for any name.
+const TEXT_OR_MAP_FIELDS: [[&str; 4]; 3] = [
+    ["platform", "secrets", "entries", "*"],
+    ["postgres", "*", "router", "virtualAddress"],
+    ["services", "*", "env", "*"],
+];
+
+/// Only the end of the path counts, because an environment has the same fields.
+fn takes_text_or_map(path: &Path) -> bool {
+    let Some(end) = path.steps().last_chunk::<4>() else {
+        return false;
+    };
+    let fits = |(step, wanted): (&Step, &str)| matches!(step, Step::Key(key) if wanted == "*" || key == wanted);
+    TEXT_OR_MAP_FIELDS
+        .into_iter()
+        .any(|field| end.iter().zip(field).all(fits))
+}
 
 impl Merge {
     /// Applies a patch: maps are merged, lists and scalars replaced, `null` deletes.
@@ -42,6 +60,7 @@ impl Merge {
                 }
                 *entries = slots.into_entries();
             }
+            _ if takes_text_or_map(path) => *base = strip_nulls(patch),
             (NodeKind::Map(_), _) | (_, NodeKind::Map(_)) => {
                 let was = base.describe();
                 let is = patch.describe();
