@@ -23,6 +23,8 @@ use crate::procedure::step_id::StepKind;
 
 /// The image that reads an archive while no member shows which one the plugin uses.
 const SIDECAR: &str = "ghcr.io/cloudnative-pg/plugin-barman-cloud-sidecar";
+/// The file in the plan's directory to which the scripts add their progress.
+const LOG: &str = "restore.log";
 /// So many earlier generations are searched for a target.
 const GENERATIONS: u32 = 20;
 /// The role, which does not exist, that marks the rules of a closed database in `pg_hba.conf`.
@@ -31,6 +33,9 @@ const CLOSED_MARKER: &str = "closed_for_restore";
 #[derive(Serialize)]
 struct GuidedRestoreScript<'a> {
     id: &'a str,
+    log: &'static str,
+    /// The noun for the messages of the fragments that a migration shares.
+    operation: &'static str,
     cluster: &'a str,
     object: String,
     context: &'a str,
@@ -100,6 +105,7 @@ impl ClosingRules {
 /// The script that lists the archives which have replaced the one that a recovery restores.
 #[derive(Serialize)]
 struct SuccessorScript<'a> {
+    log: &'static str,
     cluster: &'a str,
     object: String,
     context: &'a str,
@@ -173,6 +179,8 @@ pub(crate) fn render_script(
     );
     let context = GuidedRestoreScript {
         id,
+        log: LOG,
+        operation: "restore",
         cluster: &cluster.name,
         object: cluster.object(),
         context: &procedure.sites.first()?.context,
@@ -233,6 +241,7 @@ pub(crate) fn render_successor_scripts(
         };
 
         let context = SuccessorScript {
+            log: LOG,
             cluster: &cluster.name,
             object: cluster.object(),
             context: &site.context,
@@ -245,6 +254,14 @@ pub(crate) fn render_successor_scripts(
         ));
     }
     Ok(scripts)
+}
+
+/// The flag of kubectl that selects the instances of a CloudNativePG Cluster.
+pub(super) fn instance_selector(cluster: &Postgres) -> String {
+    format!(
+        "--selector={CLUSTER_LABEL}={},cnpg.io/podRole=instance",
+        cluster.object()
+    )
 }
 
 fn pool_objects(cluster: &Postgres, kind: &str) -> Vec<String> {
@@ -274,7 +291,7 @@ fn cnpg_objects(
         );
     }
     ManagerObjects {
-        members: format!("--selector={CLUSTER_LABEL}={object},cnpg.io/podRole=instance"),
+        members: instance_selector(cluster),
         claims: format!("--selector={CLUSTER_LABEL}={object}"),
         pools: pool_objects(cluster, "poolers.postgresql.cnpg.io"),
         schedules: vec![format!(

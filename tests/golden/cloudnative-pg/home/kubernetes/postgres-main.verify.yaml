@@ -214,6 +214,11 @@ data:
     [ -n "$first" ] || fail "the archive $archive has no backup yet"
     # The plugin rounds the end of the backup down. The oldest moments are left out, because they may expire during the test.
     first=$(($(date -u -d "$first" +%s) + 1))
+    # Before the cutover of a migration, the database was empty.
+    if [[ $answer =~ \"hagen\.dev/migrated-at\":\ *\"([-0-9T:]+Z)\" ]]; then
+        migrated=$(date -u -d "${BASH_REMATCH[1]}" +%s)
+        first=$((first > migrated ? first : migrated))
+    fi
     sleep 1
     now=$(date -u +%s)
     first=$((first > now - 2505600 ? first : now - 2505600))
