@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::review::BlockReview;
 use crate::blueprint::block::PROBES;
 use crate::blueprint::names::is_dns_label;
-use crate::blueprint::pod_fields::{FieldMap, ReferencedKind};
+use crate::blueprint::pod_fields::FieldMap;
 use crate::diagnostics::{Diagnostic, nearest};
 use crate::document::Path;
 use crate::kubernetes::requests::quantity;
@@ -108,7 +108,7 @@ impl BlockReview<'_> {
                     &format!("the variable `{}` is set twice", name.escape_debug()),
                     "keep the last one",
                 );
-            } else if derived.variables.contains(name) && !may_differ {
+            } else if derived.variables.contains(name) && !may_differ && !self.merge.service.fills_variable(variable) {
                 let title = format!("the service already sets `{name}`, from `needs`, `env` or `secrets`");
                 self.refuse(
                     &at,
@@ -308,24 +308,14 @@ impl BlockReview<'_> {
     fn check_config_map(&mut self, derived: &DerivedPod) {
         let Some(keys) = &derived.config_keys else { return };
         let name = &self.merge.service.name;
-        for reference in self.merge.fields.references() {
-            let is_of_main = [path!["container"], path!["pod", "volumes"]]
-                .iter()
-                .any(|it| reference.at.starts_with(it));
-            let is_foreign = match reference.keys.as_slice() {
-                [] => is_of_main,
-                read => read.iter().any(|key| !keys.contains(*key)),
-            };
-            if reference.kind == ReferencedKind::ConfigMap && reference.name == name && is_foreign {
-                let title = format!(
-                    "hagen writes the service's variables to the ConfigMap `{name}`, which would overwrite yours"
-                );
-                self.refuse(
-                    &reference.at,
-                    &title,
-                    "rename your ConfigMap, or move its content to `env` or `files`",
-                );
-            }
+        for reference in self.merge.fields.rival_config_maps(|key| keys.contains(key)) {
+            let title =
+                format!("hagen writes the service's variables to the ConfigMap `{name}`, which would overwrite yours");
+            self.refuse(
+                &reference.at,
+                &title,
+                "add `config-map` to `kubernetes.keep`, or rename your ConfigMap",
+            );
         }
     }
 }

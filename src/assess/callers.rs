@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use super::migrations::pending_migrations;
 use crate::blueprint::probes::probed_items;
 use crate::blueprint::switch_needs::AddressVariables;
 use crate::blueprint::{Blueprint, ItemRef, Need, Region, Service};
@@ -69,6 +70,13 @@ impl CallGraph {
                 graph.add_choice(caller, &items, &switches);
             }
             probed_items(&service.spec.probes).for_each(|probed| graph.add_choice(caller, &[probed.item], &[]));
+        }
+        // Until the cutover, whoever calls the new cluster waits for its source.
+        for migration in pending_migrations(blueprint) {
+            if let Some(source) = &migration.source {
+                let cluster = graph.add_node(&migration.cluster);
+                graph.add_choice(cluster, &[source.as_str()], &[]);
+            }
         }
         let addresses = AddressVariables::new(blueprint);
         for (name, switch) in &blueprint.spec.switches {

@@ -268,7 +268,13 @@ impl RequestPath {
 }
 
 /// The item's own key, or `compute` for a self-hosted item without a declared level.
-fn service_level_key(blueprint: &Blueprint, item: &str) -> String {
+fn service_level_key(system: &System<'_>, item: &str) -> String {
+    if let Some(migration) = system.pending_migration(item) {
+        let source = migration.source.as_ref();
+        return source.map_or_else(|| item.to_owned(), |source| service_level_key(system, source));
+    }
+
+    let blueprint = system.blueprint;
     let is_self_hosted = match ItemRef::parse(item) {
         Some(ItemRef::Service(name)) => blueprint.service(name).is_some_and(|service| service.on_kubernetes()),
         Some(ItemRef::Postgres(_) | ItemRef::Redis(_)) => blueprint.managed_store(item).is_none(),
@@ -286,16 +292,16 @@ fn service_level_key(blueprint: &Blueprint, item: &str) -> String {
 }
 
 /// The hop that a dependency adds to its client's path. An external service with `critical: false` adds none.
-fn dependency_hop(blueprint: &Blueprint, need: &Need) -> Option<RequestHop> {
-    if blueprint.is_optional(need) {
+fn dependency_hop(system: &System<'_>, need: &Need) -> Option<RequestHop> {
+    if system.blueprint.is_optional(need) {
         return None;
     }
-    let own = service_level_key(blueprint, &need.reference);
+    let own = service_level_key(system, &need.reference);
     match need
         .spec
         .fallback
         .as_ref()
-        .map(|other| service_level_key(blueprint, other.as_str()))
+        .map(|other| service_level_key(system, other.as_str()))
     {
         Some(other) if other != own => Some(RequestHop::Either(own, other)),
         _ if matches!(
@@ -361,11 +367,10 @@ fn ingress_path(blueprint: &Blueprint, service: &Service, records: &[dns::Record
 
 /// For each hop, the services that run on it or depend on it directly.
 fn services_by_hop(system: &System<'_>) -> BTreeMap<RequestHop, Vec<String>> {
-    let blueprint = system.blueprint;
     let mut services = BTreeMap::<RequestHop, Vec<String>>::new();
     for service in system.services() {
-        let dependency_hops = service.needs.iter().filter_map(|need| dependency_hop(blueprint, need));
-        let own_hop = RequestHop::Regional(service_level_key(blueprint, &service.item));
+        let dependency_hops = service.needs.iter().filter_map(|need| dependency_hop(system, need));
+        let own_hop = RequestHop::Regional(service_level_key(system, &service.item));
         for hop in dependency_hops.chain([own_hop]) {
             services.entry(hop).or_default().push(service.item.clone());
         }
@@ -385,7 +390,7 @@ pub(crate) fn request_paths(system: &System<'_>) -> BTreeMap<String, RequestPath
     let postgres = system.postgres().map(|datastore| datastore.item);
     let redis = system.redis().map(|datastore| datastore.item);
     for datastore in postgres.chain(redis) {
-        let hops = [RequestHop::Shared(service_level_key(blueprint, &datastore))].into();
+        let hops = [RequestHop::Shared(service_level_key(system, &datastore))].into();
         paths.insert(datastore, RequestPath { hops, regions: 1 });
     }
 

@@ -9,6 +9,7 @@ pub(crate) mod derivation;
 pub(crate) mod dump;
 pub(crate) mod guided;
 pub(crate) mod levels;
+pub(crate) mod migrations;
 pub(crate) mod open_time;
 pub(crate) mod people;
 pub(crate) mod region;

@@ -44,6 +44,7 @@ const ADDED_FIELDS: &[&[&str]] = &[
     &["services", "*", "sameZoneRouting"],
     &["postgres", "*", "fence"],
     &["postgres", "*", "kubernetes"],
+    &["postgres", "*", "migrateFrom"],
     &["postgres", "*", "backup", "path"],
     &["postgres", "*", "backup", "serverNames"],
     &["stores"],
@@ -139,6 +140,10 @@ impl Extensions {
 
     pub(crate) fn destination(&self, name: &str) -> DestinationExtensions {
         self.backup.get(name).copied().unwrap_or_default()
+    }
+
+    pub(crate) fn migration_source(&self, cluster: &str) -> Option<&super::migration::MigrationSource> {
+        self.postgres.get(cluster)?.migrate_from.as_ref()
     }
 
     pub(crate) fn cnpg_block(&self, cluster: &str) -> Option<&super::cluster_spec::CnpgBlock> {

@@ -26,6 +26,11 @@ pub(crate) struct PostgresExtensions {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"spec": {"affinity": {"nodeSelector": {"pool": "data"}}}}]))]
     pub(crate) kubernetes: Option<super::cluster_spec::CnpgBlock>,
+    /// The PostgreSQL server that has the data today. While this is set, the services connect to that server.
+    /// `hagen recover plan --migrate` copies the data into this cluster, and then removes the field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [{"host": "old-db", "password": {"secret": "old-db", "key": "password"}}]))]
+    pub(crate) migrate_from: Option<super::migration::MigrationSource>,
     pub(crate) backup: super::cluster_spec::ArchiveExtensions,
     // The released struct cannot tell these two from their defaults.
     pub(crate) version: Option<u32>,

@@ -26,6 +26,7 @@ pub(crate) mod images;
 pub mod load;
 pub(crate) mod merged_cluster;
 mod merged_instances;
+pub(crate) mod migration;
 pub(crate) mod modules;
 pub(crate) mod monitoring;
 pub mod names;

@@ -205,6 +205,8 @@ pub fn gated_check(host: &str, region: &str) -> String {
 
 /// The annotation that holds the `metadata.epoch` of the tree that an object comes from.
 pub(crate) const EPOCH: &str = "hagen.dev/epoch";
+/// The annotation of a Cluster whose data is still on the source of a migration: `HOST:PORT/DATABASE`.
+pub(crate) const MIGRATE_FROM: &str = "hagen.dev/migrate-from";
 /// A label that no node has. A DaemonSet that selects it has no pods.
 pub(crate) const STOPPED: &str = "hagen.dev/stopped";
 

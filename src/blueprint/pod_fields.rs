@@ -182,6 +182,18 @@ impl<'a> PodFields<'a> {
         }
         all
     }
+
+    /// The references to a ConfigMap that has the service's name, but cannot be the one with hagen's variables.
+    pub(crate) fn rival_config_maps(self, is_variable: impl Fn(&str) -> bool) -> Vec<PodReference<'a>> {
+        let of_main = [path!["container"], path!["pod", "volumes"]];
+        let mut all = self.references();
+        all.retain(|reference| reference.kind == ReferencedKind::ConfigMap && reference.name == self.service);
+        all.retain(|reference| match reference.keys.as_slice() {
+            [] => of_main.iter().any(|field| reference.at.starts_with(field)),
+            read => read.iter().any(|key| !is_variable(key)),
+        });
+        all
+    }
 }
 
 impl Service {
@@ -256,7 +268,34 @@ impl Service {
             .map_or(&[][..], |fields| fields.container.list("env"));
         self.spec.env.contains_key(name)
             || self.spec.secrets.contains_key(name)
-            || listed.iter().any(|variable| variable["name"] == name)
+            || listed
+                .iter()
+                .any(|variable| variable["name"] == name && !self.fills_variable(variable))
+    }
+
+    /// Whether an entry of a container's `env` has only a name, and so gets the value of `env.NAME: {from, text}`.
+    pub(crate) fn fills_variable(&self, entry: &Value) -> bool {
+        let mut composed = self.spec.composed_variables();
+        entry["value"].is_null()
+            && entry["valueFrom"].is_null()
+            && composed.any(|(name, _)| entry["name"] == name.as_str())
+    }
+
+    /// Whether `env.NAME: {from, text}` takes the place of variables that a running container has. These keep their
+    /// form, because Helm or Flux may still own them: an old entry would stay and override a ConfigMap, and the API
+    /// server refuses a `value` beside an old `valueFrom`.
+    pub(crate) fn replaces_variables(&self) -> bool {
+        let listed = self
+            .pod_fields(None)
+            .map_or(&[][..], |fields| fields.container.list("env"));
+        if listed.iter().any(|entry| self.fills_variable(entry)) {
+            return true;
+        }
+        let Some(adopted) = &self.spec.adopted else {
+            return self.keeps(KeptPart::ConfigMap);
+        };
+        let mut composed = self.spec.composed_variables();
+        composed.any(|(name, _)| adopted.order.contains(&name.to_string()))
     }
 
     /// Whether hagen renders a NetworkPolicy for its pods.

@@ -33,6 +33,7 @@ mod machines;
 mod managed;
 mod managed_class;
 mod managed_ignored;
+mod migration;
 mod monitoring;
 pub(crate) mod operator;
 mod own_steps;
@@ -172,7 +173,7 @@ pub fn resolve_read(
 /// Resolves the whole language. The public functions above take only the released structs.
 pub(crate) fn resolve_extended(
     mut spec: raw::Blueprint,
-    extensions: Extensions,
+    mut extensions: Extensions,
     environment: Option<String>,
     dropped: &[Path],
 ) -> (Option<Blueprint>, Vec<Diagnostic>) {
@@ -181,11 +182,18 @@ pub(crate) fn resolve_extended(
     }
     workloads::take_plain_variables(&mut spec);
     blocks::remove_default_mounts(&mut spec, &extensions);
+    blocks::clear_replaced_variables(&mut spec, &mut extensions);
     lost::remove_lost_regions(&mut spec);
     super::backends::fill_released_fields(&mut spec);
     strategies::split_reserve_regions(&mut spec);
     let mut derived = strategies::default_redis_regions(&mut spec);
     derived.extend(hosted::apply_supabase_defaults(&mut spec));
+    let name = spec.metadata.name.to_string();
+    let namespace = spec
+        .platform
+        .namespace
+        .as_ref()
+        .map_or_else(|| name.clone(), ToString::to_string);
     let mut resolver = Resolver {
         spec: &spec,
         extensions: &extensions,
@@ -216,6 +224,7 @@ pub(crate) fn resolve_extended(
     resolver.resolve_cnpg(&mut postgres, &services);
     resolver.check_fences(&postgres);
     resolver.check_follows(&postgres, &services);
+    resolver.check_migrations(&postgres, &namespace);
     let redis = resolver.resolve_redis();
     let store_by_service = resolver.resolve_declared_stores();
     resolver.check_destinations();
@@ -256,12 +265,6 @@ pub(crate) fn resolve_extended(
     if problems.iter().any(|p| p.level == crate::diagnostics::Level::Error) {
         return (None, problems);
     }
-    let name = spec.metadata.name.to_string();
-    let namespace = spec
-        .platform
-        .namespace
-        .as_ref()
-        .map_or_else(|| name.clone(), ToString::to_string);
     let calling_jobs = index_callers(&jobs);
     let callers = index_callers(&services);
     let blueprint = Blueprint {

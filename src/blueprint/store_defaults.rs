@@ -5,6 +5,7 @@ use super::pod_place::PodPlace;
 use super::vendor::Vendor;
 use super::{Blueprint, ItemRef, Region};
 use crate::knowledge::engines::KnownEngine;
+use crate::knowledge::keys::EngineHint;
 
 impl Blueprint {
     /// The entries of `stores`, by name.
@@ -33,6 +34,25 @@ impl DeclaredStore {
             .first()
             .map_or(ItemRef::Store(name), |writer| ItemRef::Service(writer.as_str()))
             .to_string()
+    }
+
+    pub(crate) fn engine_hint(&self, name: &str) -> EngineHint {
+        let url = self.url.as_ref().map(|url| url.as_str());
+        let hint = EngineHint::from_name(self.engine.as_deref().or(url).unwrap_or(name));
+        // Such an entry has an engine that no hint knows, or describes the volume of an application.
+        if hint == EngineHint::Database && (self.engine.is_some() || !self.services.is_empty()) {
+            EngineHint::Other
+        } else {
+            hint
+        }
+    }
+
+    /// Charts and operators begin the names of a datastore's Services with these: `db-rw`, `db-headless`.
+    pub(crate) fn service_stems<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        // With a `url`, the name says nothing about its Services: it may be that of the Service that it replaces.
+        let own = self.url.is_none().then_some(name);
+        let parts = self.services.iter().chain(self.helpers.keys());
+        parts.map(|part| part.as_str()).chain(own)
     }
 
     pub(crate) fn home_region<'a>(&self, blueprint: &'a Blueprint) -> &'a Region {

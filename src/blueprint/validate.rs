@@ -151,7 +151,7 @@ impl Walker {
     pub(super) fn report_wrong_type(&mut self, node: &Node, wanted: &str, outer: &Value, path: &Path) {
         let got = match node.scalar() {
             Some(scalar) if !scalar.text.is_empty() && scalar.text.len() <= 40 => {
-                format!("{} (`{}`)", node.describe(), scalar.text.escape_debug())
+                format!("{} (`{}`)", node.describe(), scalar::display_value(&scalar.text, path))
             }
             _ => node.describe().to_owned(),
         };

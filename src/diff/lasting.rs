@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::database_names::database_names;
 use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
 use crate::blueprint::names::env_prefix;
 use crate::blueprint::{Blueprint, NeedTarget, fence};
 use crate::document::url::UrlParts;
+use crate::knowledge::database_names::database_names;
 use crate::knowledge::engines::KnownEngine;
 use crate::knowledge::hosts::find_hosts;
 use crate::knowledge::image::ImageName;

@@ -4,7 +4,6 @@
 
 mod change;
 mod content;
-mod database_names;
 mod external_labels;
 mod files;
 mod kubernetes;

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::times::{moved_stores, parse_times, with_current_names};
 use crate::blueprint::Blueprint;
+use crate::blueprint::names::MIGRATE_FROM;
 use crate::state::{Tree, Written};
 use crate::verdict::Assessed;
 use crate::verdict::model::Verdict;
@@ -54,6 +55,11 @@ pub(crate) fn find_regressions(
         for name in moved_stores(blueprint, text) {
             copy_shared_case(&mut before, &format!("postgres.{name}"));
         }
+        if tree.files.values().any(|(_, text)| text.contains(MIGRATE_FROM)) {
+            for cluster in blueprint.clusters_in_use() {
+                copy_source_cases(&mut before, &format!("postgres.{}", cluster.name));
+            }
+        }
         return Ok(compare_records(
             &before,
             &TargetRecord::with_unjudged(blueprint, assessed.assessment()),
@@ -87,6 +93,20 @@ fn copy_shared_case(record: &mut TargetRecord, case: &str) {
         }
         if target.conditional.contains(SHARED) {
             target.conditional.insert(case.to_owned());
+        }
+    }
+}
+
+/// A cluster that had no results before its cutover gets cases of its own. An objective that a client has already
+/// missed on the source does not regress in them.
+fn copy_source_cases(record: &mut TargetRecord, cluster: &str) {
+    let mut own = record.items.get(cluster).into_iter().flatten();
+    if own.any(|target| !target.scenario.is_empty()) {
+        return;
+    }
+    for target in record.items.values_mut().flatten() {
+        if let Some(worst) = target.misses.values().max().copied() {
+            target.misses.insert(cluster.to_owned(), worst);
         }
     }
 }

@@ -52,6 +52,12 @@ pub(crate) fn local_service<'a>(host: &'a str, namespace: &str) -> Option<&'a st
     }
 }
 
+/// A Service's name and its beginnings, the longest first: `shop-db-rw`, `shop-db`, `shop`.
+pub(crate) fn name_stems(service: &str) -> impl Iterator<Item = &str> {
+    let stems = service.rmatch_indices('-').map(|(end, _)| &service[..end]);
+    [service].into_iter().chain(stems)
+}
+
 impl HostMention {
     pub(crate) fn local_service(&self, namespace: &str) -> Option<&str> {
         local_service(&self.host, namespace)

@@ -44,7 +44,7 @@ pub(crate) enum KeyMeaning {
 }
 
 /// The words of `DB_HOST_1`, `db.host` or `dbHost`, in lower case.
-fn split_words(name: &str) -> Vec<String> {
+pub(crate) fn split_words(name: &str) -> Vec<String> {
     let mut spaced = String::new();
     let mut after_lower = false;
     for c in name.chars() {

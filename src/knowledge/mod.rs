@@ -4,6 +4,7 @@ pub(crate) mod catalog;
 pub(crate) mod code;
 pub mod credential;
 pub mod cron;
+pub(crate) mod database_names;
 pub(crate) mod date;
 pub(crate) mod engines;
 pub(crate) mod hosts;

@@ -9,8 +9,9 @@ use std::net::IpAddr;
 
 use self::urls::Url;
 use super::component::{Flow, Kind, Peer};
-use super::{calls, egress, traffic};
+use super::{calls, egress, migration, traffic};
 use crate::blueprint::hosted::TRANSACTION_PORT;
+use crate::blueprint::migration::MigrationSource;
 use crate::blueprint::placement::Sentinel;
 use crate::blueprint::vendor::Vendor;
 use crate::blueprint::{
@@ -28,6 +29,8 @@ pub(crate) struct Connection {
     pub secrets: Vec<(&'static str, raw::SecretRef)>,
     /// The same for settings that the blueprint does not give, with the reason.
     pub unknown: BTreeMap<&'static str, String>,
+    /// The same for settings that fill a placeholder if `settings` lacks them, but get no variable.
+    implied: BTreeMap<&'static str, &'static str>,
     /// Set if the host is unknown because the rendered Terraform has yet to create the datastore.
     awaited_address: Option<AwaitedAddress>,
     /// The other end.
@@ -140,11 +143,51 @@ impl Connection {
 const REDIS_USER: &str = "app";
 
 pub(super) fn connect(blueprint: &Blueprint, region: &Region, need: &Need) -> Connection {
+    let mut connection = connect_after_cutover(blueprint, region, need);
+    if need.target == NeedTarget::Postgres
+        && let Some(source) = blueprint.migration_source(&need.name)
+        && let Some(cluster) = blueprint.postgres(&need.name)
+    {
+        redirect_to_source(blueprint, cluster, source, &mut connection);
+    }
+    connection
+}
+
+/// Every placeholder keeps a value, so that the cutover needs no other change than the removal of `migrateFrom`.
+fn redirect_to_source(blueprint: &Blueprint, cluster: &Postgres, source: &MigrationSource, to: &mut Connection) {
+    to.set_address(&source.host, source.port);
+    to.set("USER", source.user(cluster));
+    to.set("DATABASE", source.database(cluster));
+    to.secrets = vec![("PASSWORD", source.password.clone())];
+    to.unknown.clear();
+
+    // Some drivers reject `prefer`, so a URL names a mode only if the blueprint asks for one.
+    let sslmode = source.sslmode.unwrap_or_default().as_str();
+    to.implied.insert("SSLMODE", sslmode);
+    if source.sslmode.is_some() || cluster.spec.tls.is_some() {
+        to.set("SSLMODE", sslmode);
+    }
+    // The new cluster's authority has not signed the source's certificate. libpq ignores an empty `sslrootcert`.
+    if to.authority.take().is_some() {
+        to.implied.insert("CA_FILE", "");
+    }
+
+    let route = migration::to_source(blueprint, source);
+    let mut peers = route.peers.into_iter();
+    to.peer = peers.next().unwrap_or(Peer::Nobody);
+    to.namespaces = peers.collect();
+    to.ports = route.ports;
+    to.entry = None;
+}
+
+/// The connection as it is without `migrateFrom`.
+pub(super) fn connect_after_cutover(blueprint: &Blueprint, region: &Region, need: &Need) -> Connection {
     let mut connection = Connection {
         need: need.clone(),
         settings: BTreeMap::new(),
         secrets: Vec::new(),
         unknown: BTreeMap::new(),
+        implied: BTreeMap::new(),
         awaited_address: None,
         peer: Peer::Nobody,
         namespaces: Vec::new(),
@@ -410,6 +453,8 @@ fn connect_cnpg(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need,
     let primary = &cluster.primary_region;
     to.ports = vec![cluster.spec.ports.postgres];
     to.set("PORT", cluster.spec.ports.postgres);
+    // The operator's instances and pools always offer TLS.
+    to.implied.insert("SSLMODE", "require");
     if region.is_primary() || need.spec.read == Some(raw::ReadFrom::Local) && cluster.role(region).is_some() {
         let part = if pooled { Kind::Pool } else { Kind::Member };
         to.set(

@@ -20,6 +20,7 @@ pub(crate) mod egress;
 pub(crate) mod exports;
 pub(crate) mod google;
 pub(crate) mod hosted;
+pub(crate) mod migration;
 pub(crate) mod outside_programs;
 pub(crate) mod paging;
 pub(crate) mod platform;

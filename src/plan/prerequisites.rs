@@ -82,6 +82,7 @@ pub(super) fn collect_prerequisites(blueprint: &Blueprint) -> Vec<Prerequisite> 
             Layer::Authority,
             super::cloudnative::certificate_prerequisites(blueprint),
         ),
+        (Layer::Cluster, super::migration::source_prerequisites(blueprint)),
         (Layer::Cluster, load_balancer_entries(blueprint)),
         (Layer::Infrastructure, network_entries(blueprint)),
         (Layer::Infrastructure, public_names(blueprint).into_iter().collect()),

@@ -81,16 +81,20 @@ impl ReleaseOrder {
             let precedes_rollout = !client.service.spec.is_job() || is_awaited(client.service);
             for connection in &client.connections {
                 let name = connection.need.name.as_str();
-                if precedes_rollout && matches!(connection.peer, Peer::Service(_)) {
+                if precedes_rollout && let Peer::Service(service) = &connection.peer {
                     // A service that waits for a job answers it with its former release.
-                    let phase = if waiting.contains(name) {
+                    let phase = if waiting.contains(service.as_str()) {
                         ReleasePhase::Rollout
                     } else {
                         ReleasePhase::Prerequisites
                     };
-                    pending.extend(unvisited.remove(name).filter(|_| phase == ReleasePhase::Prerequisites));
+                    pending.extend(
+                        unvisited
+                            .remove(service.as_str())
+                            .filter(|_| phase == ReleasePhase::Prerequisites),
+                    );
                     reached.extend([
-                        (path!["services", name], phase),
+                        (path!["services", service], phase),
                         (path!["edge", "mesh"], ReleasePhase::Prerequisites),
                     ]);
                 }

@@ -145,6 +145,7 @@ pub(crate) fn collect_keys<'a>(
             Maker::People,
         );
     }
+    keys.remove_source_secrets();
     keys.add_block_keys(&services, region);
     keys.all
 }
@@ -178,6 +179,23 @@ impl SecretKeyCollector<'_> {
             maker: if is_fetched { Maker::ExternalSecrets } else { maker },
             user: self.user.clone(),
         });
+    }
+
+    /// The Secret of a migration's source exists already, so nothing may create it. But if hagen makes that Secret for
+    /// another reader, the source's keys stay, or the ExternalSecret would delete them.
+    fn remove_source_secrets(&mut self) {
+        let blueprint = self.blueprint;
+        let passwords = blueprint.migrations().flat_map(|(_, source)| source.passwords());
+        let foreign: BTreeSet<(&str, &str)> = passwords
+            .filter(|password| blueprint.is_foreign_password(password))
+            .map(|password| (password.secret.as_str(), password.key.as_str()))
+            .collect();
+        for &(secret, _) in &foreign {
+            let mut uses = self.all.iter().filter(|used| used.secret == secret);
+            if uses.all(|used| foreign.contains(&(secret, used.key.as_str()))) {
+                self.all.retain(|used| used.secret != secret);
+            }
+        }
     }
 
     /// The single keys that `kubernetes` blocks read. hagen fetches them only into a Secret that it makes anyway,
@@ -279,6 +297,11 @@ impl SecretKeyCollector<'_> {
     fn add_cnpg(&mut self, cluster: &Postgres) {
         self.user = path!["postgres", &cluster.name];
         let owner = format!("PostgreSQL {}", cluster.name);
+        if let Some(source) = self.blueprint.migration_source(&cluster.name) {
+            for password in source.passwords() {
+                self.add_credential(password, format!("{owner}: an existing password of the source"));
+            }
+        }
         for (login, role) in &self.blueprint.merged_cluster(cluster).provided_logins() {
             self.add_credential(login, format!("{owner}: the password of the role {role}"));
             // An ExternalSecret writes the name and the label itself.

@@ -41,6 +41,8 @@ pub(super) struct StageObjects<'a> {
     pub site: &'a RecoverySite,
     pub stage: RecoveryStage,
     pub labels: Option<&'a str>,
+    /// A Job whose variables change gets a new name, so applying it would run it again.
+    pub skips_jobs: bool,
     pub gitops: Option<&'a GitOps>,
 }
 
@@ -75,6 +77,7 @@ impl StageObjects<'_> {
             .with_args(&self.common_flags())
             .with_args(from.map(|from| format!("--from={from}")).as_slice())
             .with_args(&[format!("--to={to}")])
+            .with_args(self.skips_jobs.then_some("--skip-kind=Job").as_slice())
             .with_timeout(600)
     }
 

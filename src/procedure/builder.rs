@@ -48,8 +48,8 @@ impl<'a> ProcedureBuilder<'a> {
         let blueprint = plan.blueprint;
         let mut regions = Vec::new();
         for region_plan in &plan.regions {
-            // The restore of a database involves only the primary region.
-            if intent.restore.is_none() || region_plan.region.is_primary() {
+            // The restore or migration of a database involves only the primary region.
+            if !intent.is_guided() || region_plan.region.is_primary() {
                 let role = site_role(intent, &region_plan.region.name);
                 regions.push(recovery_site(blueprint, region_plan, role));
             }
@@ -288,6 +288,7 @@ impl<'a> ProcedureBuilder<'a> {
             site,
             stage,
             labels,
+            skips_jobs: self.intent.migrate.is_some(),
             gitops: self.blueprint.spec.operations.gitops.as_ref(),
         }
     }

@@ -61,7 +61,8 @@ fn kubernetes_checks(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> Vec
     }
 
     // The database that a restore replaces may be gone, so its checks could fail although the credentials work.
-    if builder.intent.restore.is_some() {
+    // The first step of a migration checks its own permissions.
+    if builder.intent.is_guided() {
         return checks;
     }
     for cluster in builder.blueprint.postgres_on_kubernetes() {
@@ -97,7 +98,7 @@ fn check_permission(site: &RecoverySite, verb: &str, resource: &str) -> StepChec
 
 /// Checks that the hosted zone can be read, if the recovery changes records in it.
 fn check_route53(builder: &ProcedureBuilder<'_>) -> Option<StepCheck> {
-    let moves_records = builder.intent.restore.is_none() && !builder.dns_records().is_empty();
+    let moves_records = !builder.intent.is_guided() && !builder.dns_records().is_empty();
     if !moves_records {
         return None;
     }

@@ -47,6 +47,7 @@ pub(super) fn add_suspend_steps(builder: &mut ProcedureBuilder<'_>) {
 fn with_suspension(builder: &ProcedureBuilder<'_>, step: RecoveryStep, hold: &GitOpsHold) -> RecoveryStep {
     let advice = match builder.intent.restore {
         Some(_) => "If the GitOps tool's object was deleted, recreate it in the suspended state.",
+        None if builder.intent.migrate.is_some() => "Check operations.gitops, or suspend the tool yourself.",
         None => "If the tool ran in the lost region, make sure that it stays off, and approve.",
     };
     let mut step = step
@@ -125,16 +126,21 @@ pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck;
 /// Makes the last stage the blueprint of the repository, and resumes the tool.
 pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
     let name = stage.name();
-    let merge = builder
-        .manual_step(
-            StepKind::GitMerge,
-            format!("Add overlays/{name}.yaml to your blueprint"),
-        )
-        .note(format!(
-            "The plan's overlays/{name}.yaml describes the system as it is after this recovery. Copy it to your \
-             blueprint's overlays, render and commit, because the clusters now reject the previous rendered output. \
-             Then plan again for the loss of each region."
-        ));
+    let note = format!(
+        "The plan's overlays/{name}.yaml describes the system as it is after this recovery. Copy it to your \
+         blueprint's overlays, render and commit, because the clusters now reject the previous rendered output. \
+         Then plan again for the loss of each region."
+    );
+    add_commit_steps(builder, stage, vec![note]);
+}
+
+/// The same steps, with other instructions for the commit.
+pub(super) fn add_commit_steps(builder: &mut ProcedureBuilder<'_>, stage: RecoveryStage, notes: Vec<String>) {
+    let title = format!("Add overlays/{}.yaml to your blueprint", stage.name());
+    let merge = RecoveryStep {
+        notes,
+        ..builder.manual_step(StepKind::GitMerge, title)
+    };
     let Some(gitops) = &builder.blueprint.spec.operations.gitops else {
         return builder.add_step(merge);
     };

@@ -17,6 +17,9 @@ pub(crate) struct Intent {
     /// A database that goes back in time. No region is lost then, and `to` is the primary one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<RestoreTarget>,
+    /// The key in `postgres` of a cluster that gets the data of its `migrateFrom`. `to` is the primary region then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub migrate: Option<String>,
 }
 
 impl Intent {
@@ -26,7 +29,23 @@ impl Intent {
             to: Some(blueprint.primary().name.clone()),
             new: None,
             restore: Some(target),
+            migrate: None,
         }
+    }
+
+    pub(crate) fn for_migration(blueprint: &Blueprint, cluster: &str) -> Self {
+        Self {
+            lost: None,
+            to: Some(blueprint.primary().name.clone()),
+            new: None,
+            restore: None,
+            migrate: Some(cluster.to_owned()),
+        }
+    }
+
+    /// Whether it restores or migrates one database, and leaves the regions as they are.
+    pub(crate) const fn is_guided(&self) -> bool {
+        self.restore.is_some() || self.migrate.is_some()
     }
 
     /// Whether the lost region is built again under its own name.
@@ -144,7 +163,8 @@ pub(crate) enum RecoveryStage {
     Serving,
     /// A planned move has exchanged the roles.
     Moved,
-    /// A restored database has backups of its own, and no field names the former ones.
+    /// A restored database has backups of its own, and no field names the former ones. A migrated database has no
+    /// `migrateFrom`.
     Settled,
 }
 

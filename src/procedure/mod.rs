@@ -52,6 +52,7 @@ use crate::plan::Plan;
 pub(crate) use builder::Inputs;
 use builder::ProcedureBuilder;
 use call::StepCheck;
+use guided::scope::MigrationScope;
 use intent::Intent;
 use site::RecoverySite;
 use step::{Mark, Mode, RecoveryStep};
@@ -88,6 +89,8 @@ pub(crate) struct Procedure {
     /// The databases whose copies are witnesses of the lost region.
     #[serde(default)]
     pub databases: Vec<watched::WatchedDatabase>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub migration: Option<MigrationScope>,
     pub steps: Vec<RecoveryStep>,
 }
 
@@ -96,14 +99,19 @@ impl Procedure {
     pub(crate) fn new(plan: &Plan<'_>, intent: &Intent, inputs: &Inputs<'_>) -> Self {
         let blueprint = plan.blueprint;
         let mut builder = ProcedureBuilder::new(plan, intent, inputs);
-        match &intent.restore {
-            Some(target) => guided::add_steps(&mut builder, target),
-            None => add_region_steps(&mut builder),
+        let migrated = intent.migrate.as_deref();
+        let migration = migrated.and_then(|name| MigrationScope::new(blueprint, name));
+        if let Some(target) = &intent.restore {
+            guided::add_steps(&mut builder, target);
+        } else if let Some((name, scope)) = migrated.zip(migration.as_ref()) {
+            guided::migrate::add_steps(&mut builder, name, scope);
+        } else {
+            add_region_steps(&mut builder);
         }
         let targets = assess::region::region_loss_targets(blueprint);
         let notice = match &intent.lost {
             Some(lost) => assess::region::notice_time(blueprint, lost, intent.to.is_some()),
-            None if intent.restore.is_some() => Estimate::up_to(0, "the times count from the start of the run"),
+            None if intent.is_guided() => Estimate::up_to(0, "the times count from the start of the run"),
             None => Estimate::up_to(0, "a planned move needs no alert"),
         };
         Self {
@@ -117,6 +125,8 @@ impl Procedure {
             heals_itself: cloud_run::heals_itself(&builder) && !declared::awaits_people(&builder),
             missing: briefing::project_warning(&builder)
                 .into_iter()
+                .chain(guided::source_warnings(&builder))
+                .chain(migration.as_ref().and_then(|scope| scope.wiring_warning.clone()))
                 .chain(guided::context_warning(&builder))
                 .chain(taken_over::list_warnings(&builder))
                 .collect(),
@@ -125,12 +135,27 @@ impl Procedure {
             credentials: [credentials::credential_checks(&builder), own::program_checks(&builder)].concat(),
             sites: builder.kubernetes_sites(),
             databases: watched::list_databases(&builder),
+            migration,
             steps: builder.steps,
         }
     }
 
     pub(crate) fn step(&self, id: &str) -> Option<&RecoveryStep> {
         self.steps.iter().find(|step| step.id.as_str() == id)
+    }
+
+    pub(crate) fn step_of_kind(&self, kind: StepKind) -> Option<&RecoveryStep> {
+        self.steps.iter().find(|step| step.id.kind() == Some(kind))
+    }
+
+    /// What messages call a run of this plan.
+    #[cfg(feature = "live")]
+    pub(crate) const fn noun(&self) -> &'static str {
+        if self.migration.is_some() {
+            "migration"
+        } else {
+            "recovery"
+        }
     }
 
     /// The steps of a drill, or of a real run.
@@ -203,6 +228,9 @@ impl Procedure {
     pub(crate) fn title(&self) -> String {
         if let Some(target) = &self.intent.restore {
             return format!("Restore PostgreSQL {} to {}", target.cluster, target.moment());
+        }
+        if let Some((name, scope)) = self.intent.migrate.as_ref().zip(self.migration.as_ref()) {
+            return format!("Migrate {} to PostgreSQL {name}", scope.source);
         }
         match (&self.intent.lost, &self.intent.to) {
             (Some(lost), _) => format!("{lost} is lost"),

@@ -62,7 +62,7 @@ pub(crate) fn copy_probes(blueprint: &Blueprint, procedure: &Procedure) -> Vec<C
         .regions
         .iter()
         .filter(survives)
-        .filter(|_| procedure.intent.restore.is_none())
+        .filter(|_| !procedure.intent.is_guided())
     {
         let mut add = |item: String, source| {
             let target = Item::from_reference(blueprint, &item)

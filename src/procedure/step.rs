@@ -19,9 +19,9 @@ pub(crate) const BY_HAND: &str =
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
-    /// In a restore: a restored copy verifies the recovery target.
+    /// In a restore: a restored copy verifies the recovery target. In a migration: the rehearsal.
     Copy,
-    /// In a restore: the writes stop. The database is still there.
+    /// In a restore: the writes stop. The database is still there. In a migration: the data is copied as well.
     Stop,
     /// The surviving region takes over.
     Failover,
@@ -29,7 +29,7 @@ pub enum Phase {
     Rebuild,
     /// Clients move, and the rest is cleaned up.
     Traffic,
-    /// In a restore: the database is replaced.
+    /// In a restore: the database is replaced. In a migration: the cutover.
     Replace,
 }
 
@@ -88,8 +88,9 @@ pub(crate) enum Mark {
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum StepAction {
     Run(CommandCall),
-    /// A step of the plan's restore script. The run prints its log as it grows, and journals what it has recorded.
-    Restore(CommandCall),
+    /// A step of the plan's script. The run prints its log as it grows, and journals what it has recorded.
+    #[serde(rename = "restore")]
+    Script(CommandCall),
     /// The step goes on if this fails.
     Try(CommandCall),
     /// The same, and each line that it prints is a warning for the run and the report.
@@ -117,7 +118,7 @@ impl StepAction {
     pub(crate) const fn call(&self) -> Option<&CommandCall> {
         match self {
             Self::Run(call) | Self::Try(call) | Self::Apply { call, .. } | Self::Note(_, call) => Some(call),
-            Self::NameBalancer(call) | Self::Push(call) | Self::Warn(call) | Self::Restore(call) => Some(call),
+            Self::NameBalancer(call) | Self::Push(call) | Self::Warn(call) | Self::Script(call) => Some(call),
             Self::Publish(_) => None,
         }
     }
@@ -331,10 +332,10 @@ impl RecoveryStep {
     }
 
     #[cfg(feature = "live")]
-    pub(crate) fn runs_restore_script(&self) -> bool {
+    pub(crate) fn runs_script(&self) -> bool {
         self.actions
             .iter()
-            .any(|action| matches!(action, StepAction::Restore(_)))
+            .any(|action| matches!(action, StepAction::Script(_)))
     }
 
     pub(super) fn before(mut self, checks: impl IntoIterator<Item = StepCheck>) -> Self {

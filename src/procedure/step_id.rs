@@ -40,6 +40,7 @@ step_kinds! {
     DecideGate = "decide.gate",
     DecideHome = "decide.home",
     DecideLost = "decide.lost",
+    DecideMigrate = "decide.migrate",
     DecideMove = "decide.move",
     DecideOpen = "decide.open",
     DecideReplace = "decide.replace",
@@ -70,6 +71,22 @@ step_kinds! {
     GitopsHold = "gitops.hold",
     GitopsRelease = "gitops.release",
     HostsFiles = "hosts.files",
+    MigrateApply = "migrate.apply",
+    MigrateCheck = "migrate.check",
+    MigrateCopy = "migrate.copy",
+    MigrateEnd = "migrate.end",
+    MigrateFreeze = "migrate.freeze",
+    MigrateInspect = "migrate.inspect",
+    MigrateOpen = "migrate.open",
+    MigratePause = "migrate.pause",
+    MigrateRehearse = "migrate.rehearse",
+    MigrateRepoint = "migrate.repoint",
+    MigrateSettle = "migrate.settle",
+    MigrateStop = "migrate.stop",
+    MigrateStrays = "migrate.strays",
+    MigrateSwitch = "migrate.switch",
+    MigrateTarget = "migrate.target",
+    MigrateVerify = "migrate.verify",
     MonGlobal = "mon.global",
     NewBase = "new.base",
     NewInfra = "new.infra",
@@ -182,6 +199,7 @@ impl StepKind {
             self,
             Self::DecideHome
                 | Self::DecideLost
+                | Self::DecideMigrate
                 | Self::DecideMove
                 | Self::DecideOpen
                 | Self::DecideReplace

@@ -50,7 +50,8 @@ impl<'a> ReversibleChanges<'a> {
                 // `recover abort` logs this event without a text. `recover run` also logs it to close a finished
                 // drill, but gives a reason and prints no undo commands.
                 JournalEvent::Aborted if entry.text.is_empty() => {
-                    if is_this_recovery {
+                    // The abort of a migration has run the commands itself.
+                    if is_this_recovery && procedure.migration.is_none() {
                         // The steps stay listed, because `abort` only prints the commands and does not run them.
                         was_aborted = true;
                     } else {

@@ -105,7 +105,11 @@ impl HistoryEvent {
             RunKind::Drill | RunKind::RestoreDrill if took.is_none() => None,
             RunKind::Drill => Some(drill::NAME),
             RunKind::RestoreDrill => Some(drill::RESTORE),
-            RunKind::Incident | RunKind::PlannedMove | RunKind::Restore => None,
+            RunKind::Incident
+            | RunKind::PlannedMove
+            | RunKind::Restore
+            | RunKind::Migration
+            | RunKind::MigrationDrill => None,
         };
 
         Some(Self {

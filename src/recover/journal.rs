@@ -5,13 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::saved::SavedPlan;
+use crate::procedure::guided::GuidedScript;
 use crate::procedure::step::{Mark, Phase, RecoveryStep};
+use crate::procedure::step_id::StepKind;
 
 /// The name of the file.
 pub(crate) const JOURNAL: &str = "journal.jsonl";
 
 /// The text of the entry for a step whose condition made it needless.
 pub(super) const NOT_NEEDED: &str = "not needed";
+
+/// The fact that a migration's script records just before the cutover.
+pub(super) const SWITCHING: &str = "switching";
 
 /// The milliseconds of silence after which an attempt that can still be undone is over. Its decisions end with it.
 pub(super) const DORMANT: u64 = 4 * 3600 * 1000;
@@ -98,12 +103,44 @@ impl RecoveryJournal {
 
     /// Whether the attempt was aborted or has been idle for too long.
     pub(super) fn has_ended(&self, saved: &SavedPlan, now: u64) -> bool {
-        let is_end = |last: &JournalEntry| last.event == JournalEvent::Aborted || now.saturating_sub(last.at) > DORMANT;
+        // A migration whose clients are down must not start over with a rehearsal. Its script verifies again by itself.
+        let is_idle = |last: &JournalEntry| now.saturating_sub(last.at) > DORMANT && !self.has_stopped_clients();
+        let is_end = |last: &JournalEntry| last.event == JournalEvent::Aborted || is_idle(last);
         self.0.last().is_some_and(is_end) && !self.is_final(saved)
+    }
+
+    /// Whether a migration has begun to stop its clients.
+    pub(super) fn has_stopped_clients(&self) -> bool {
+        let stops = [StepKind::MigratePause, StepKind::MigrateStop].map(Some);
+        self.0
+            .iter()
+            .filter(|entry| {
+                matches!(
+                    entry.event,
+                    JournalEvent::Acts | JournalEvent::Approved | JournalEvent::Found
+                )
+            })
+            .any(|entry| stops.contains(&StepKind::from_id(&entry.step)))
+    }
+
+    /// The latest value of this name.
+    pub(super) fn latest_value(&self, name: &str) -> Option<&String> {
+        self.0.iter().rev().find_map(|entry| entry.values.get(name))
+    }
+
+    /// The latest copy of a script's record, which has one `name=value` a line.
+    pub(super) fn script_facts(&self, script: GuidedScript) -> BTreeMap<&str, &str> {
+        let record = self.latest_value(script.name()).map_or("", String::as_str);
+        record.lines().filter_map(|line| line.split_once('=')).collect()
     }
 
     /// Whether something has happened that cannot be undone.
     pub(crate) fn is_final(&self, saved: &SavedPlan) -> bool {
+        // The step of the cutover may first verify again, and fail without having changed anything.
+        if saved.procedure.migration.is_some() {
+            return self.script_facts(GuidedScript::Migrate).contains_key(SWITCHING);
+        }
+
         let counts =
             |step: &&RecoveryStep| step.irreversible || step.mark == Some(Mark::Writes) || step.phase > Phase::Failover;
         let has_happened = |step: &RecoveryStep| {

@@ -15,5 +15,6 @@ pub(crate) mod status;
 
 mod answers;
 mod loss;
+mod migrated;
 mod observed;
 mod restored;

@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::answers;
 use super::journal::{JournalEntry, JournalEvent, NOT_NEEDED, RecoveryJournal};
 use super::loss::{DatabaseLoss, database_losses, last_commit, position_entries};
+use super::migrated::{MigrationFacts, clients_stopped_at};
 use super::observed::{Observations, Sighting};
 use super::restored::RestoreFacts;
 use crate::assess::constants::STEP;
@@ -22,7 +23,7 @@ use crate::render::quote;
 #[serde(rename_all = "camelCase")]
 pub(crate) struct RecoveryReport {
     pub title: String,
-    /// `incident`, `drill`, `planned move`, `restore` or `restore drill`.
+    /// `incident`, `drill`, `planned move`, `restore`, `restore drill`, `migration` or `migration drill`.
     pub kind: RunKind,
     pub started: Option<u64>,
     pub finished: bool,
@@ -37,6 +38,8 @@ pub(crate) struct RecoveryReport {
     pub steps: Vec<StepTiming>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restore: Option<RestoreFacts>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub migration: Option<MigrationFacts>,
 }
 
 #[derive(Serialize)]
@@ -91,6 +94,9 @@ pub(crate) enum RunKind {
     Restore,
     /// A restore that has not gone beyond its copy.
     RestoreDrill,
+    Migration,
+    /// A migration that ends after its rehearsal.
+    MigrationDrill,
 }
 
 impl RunKind {
@@ -106,6 +112,12 @@ impl RunKind {
                 Self::RestoreDrill
             } else {
                 Self::Restore
+            }
+        } else if procedure.migration.is_some() {
+            if journal.is_drill() {
+                Self::MigrationDrill
+            } else {
+                Self::Migration
             }
         } else if journal.is_drill() {
             Self::Drill
@@ -123,6 +135,8 @@ impl RunKind {
             Self::PlannedMove => "planned move",
             Self::Restore => "restore",
             Self::RestoreDrill => "restore drill",
+            Self::Migration => "migration",
+            Self::MigrationDrill => "migration drill",
         }
     }
 }
@@ -140,6 +154,7 @@ pub(crate) enum OutageStart {
     LastCommit,
     PrimaryStopped,
     RunStarted,
+    ClientsStopped,
 }
 
 impl OutageStart {
@@ -149,6 +164,7 @@ impl OutageStart {
             Self::LastCommit => "the last commit that reached the standby",
             Self::PrimaryStopped => "the old primary was stopped",
             Self::RunStarted => "the run started (the outage began earlier)",
+            Self::ClientsStopped => "the clients began to stop",
         }
     }
 }
@@ -162,6 +178,9 @@ pub(crate) fn outage_began(procedure: &Procedure, journal: &RecoveryJournal) -> 
             .map(|entry| (entry.at, OutageStart::PrimaryStopped))
             .min()
     };
+    if procedure.migration.is_some() {
+        return Some((clients_stopped_at(procedure, journal)?, OutageStart::ClientsStopped));
+    }
     if procedure.intent.restore.is_some() {
         let started = journal
             .first_entry("", &[JournalEvent::Started])
@@ -210,11 +229,12 @@ fn milestone_times(
 ) -> MilestoneTimes {
     let steps = || procedure.steps_of(journal.is_drill());
     let marked = || steps().filter(|step| step.mark.is_some_and(|mark| marks.contains(&mark)));
-    // A restore goes on past a service that is down if somebody overrules its check. That is not the end of the outage.
+    // A run goes on past a service that is down if somebody overrules its check. That is not the end of the outage.
     let is_overruled = |step: &RecoveryStep| {
-        step.id.kind() == Some(StepKind::RestoreOpen) && journal.has_event(&step.id, JournalEvent::Approved)
+        matches!(step.id.kind(), Some(StepKind::RestoreOpen | StepKind::MigrateOpen))
+            && journal.has_event(&step.id, JournalEvent::Approved)
     };
-    let last = marked().next_back().filter(|step| !is_overruled(step));
+    let last = marked().next_back().filter(|_| !marked().any(is_overruled));
     let end = last
         .and_then(|step| journal.completion_entry(&step.id))
         .map(|entry| entry.at);
@@ -272,9 +292,10 @@ fn step_message(entry: &JournalEntry) -> Option<String> {
 impl StepTiming {
     /// Compares a step's measured time with its estimate. With an estimate of 30 s, a step is slow if it took more
     /// than 60 s. A step whose estimate is zero or unknown is never slow.
-    fn new(step: &RecoveryStep, journal: &RecoveryJournal) -> Self {
+    fn new(step: &RecoveryStep, journal: &RecoveryJournal, migration: Option<&MigrationFacts>) -> Self {
         let measured = measured_time(step, journal);
-        let expected = step.expected.seconds.map(|seconds| seconds * 1000);
+        let predicted = migration.and_then(|facts| facts.predicted_time(step.id.kind()));
+        let expected = predicted.or_else(|| step.expected.seconds.map(|seconds| seconds * 1000));
         let slow = measured
             .zip(expected)
             .is_some_and(|(measured, expected)| expected > 0 && measured > 2 * expected);
@@ -294,11 +315,11 @@ impl StepTiming {
     }
 }
 
-/// The facts of a restore as a Markdown list.
-fn describe_restore(facts: &RestoreFacts) -> String {
+/// Sentences as a Markdown list.
+fn list_sentences(lines: &[String]) -> String {
     let mut text = String::new();
-    for line in facts.summary() {
-        let _ = write!(text, "\n- {}", escape_cell(&line));
+    for line in lines {
+        let _ = write!(text, "\n- {}", escape_cell(line));
     }
     text + "\n"
 }
@@ -314,6 +335,8 @@ impl RecoveryReport {
             .restore
             .as_ref()
             .map(|target| RestoreFacts::new(target, journal));
+        let rto = milestone_times(procedure, journal, &[Mark::Writes, Mark::Serves], procedure.rto);
+        let migration = MigrationFacts::new(procedure, journal, rto.achieved);
         let kind = RunKind::classify(procedure, journal, restore.as_ref());
         let steps = procedure.steps_of(journal.is_drill());
 
@@ -325,17 +348,23 @@ impl RecoveryReport {
             finished: journal.has_event("", JournalEvent::Finished),
             from: outage_began(procedure, journal).map(|(_, start)| start.description()),
             first_write: milestone_times(procedure, journal, &[Mark::Writes], None),
-            rto: milestone_times(procedure, journal, &[Mark::Writes, Mark::Serves], procedure.rto),
+            rto,
             redundancy: milestone_times(procedure, journal, &[Mark::Redundant], None),
             rpo_target: procedure.rpo.map(|seconds| seconds * 1000),
             losses: database_losses(procedure, journal),
             signs_of_life: Observations::from_journal(journal).sightings,
-            steps: steps.map(|step| StepTiming::new(step, journal)).collect(),
+            steps: steps
+                .map(|step| StepTiming::new(step, journal, migration.as_ref()))
+                .collect(),
+            migration,
         }
     }
 
-    /// The outage, or the time that a successful restore drill needed for its copy.
+    /// The outage, or the time that a successful drill of a restore or a migration needed for its copy.
     pub(crate) fn duration(&self) -> Option<u64> {
+        if self.kind == RunKind::MigrationDrill {
+            return self.migration.as_ref()?.rehearsed_time();
+        }
         let Some(facts) = self.restore.as_ref().filter(|_| self.kind == RunKind::RestoreDrill) else {
             return self.rto.achieved;
         };
@@ -354,6 +383,9 @@ impl RecoveryReport {
     pub(crate) fn to_markdown(&self) -> String {
         let mut text = format!("# {}\n\n", escape_cell(&self.title));
         let Some(started) = self.started else {
+            if self.migration.is_some() {
+                return text + "This plan has not been run, or its last attempt was aborted.\n";
+            }
             return text + "This plan has not been run.\n";
         };
         let state = if self.finished { "finished" } else { "not finished" };
@@ -364,12 +396,21 @@ impl RecoveryReport {
             clock::format_timestamp(started)
         );
 
+        // A migration has no objectives, and no later plan could use its times.
+        if let Some(facts) = &self.migration {
+            text.push_str(&list_sentences(&facts.summary()));
+            if !facts.rollback_sql.is_empty() {
+                let _ = writeln!(text, "\n```sql\n{}\n```", facts.rollback_sql.join("\n"));
+            }
+            return text + &self.describe_steps();
+        }
+
         // A restore drill does not replace the database, so it has no milestones to compare with the RTO.
         if self.kind != RunKind::RestoreDrill {
             text.push_str(&self.describe_milestones());
         }
         match &self.restore {
-            Some(facts) => text.push_str(&describe_restore(facts)),
+            Some(facts) => text.push_str(&list_sentences(&facts.summary())),
             // The RPO rows continue the table of milestones, so nothing may be written between the two.
             None => text.push_str(&self.describe_losses()),
         }

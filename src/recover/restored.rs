@@ -3,10 +3,8 @@
 use serde::Serialize;
 
 use super::journal::RecoveryJournal;
+use crate::procedure::guided::GuidedScript;
 use crate::procedure::intent::RestoreTarget;
-
-/// The name of the journal value that holds the script's record, one `name=value` a line.
-pub(super) const RECORD: &str = "restore";
 
 /// Times are in UTC, as the database and the script printed them.
 #[derive(Serialize)]
@@ -42,17 +40,8 @@ pub(crate) struct RestoreFacts {
 
 impl RestoreFacts {
     pub(crate) fn new(target: &RestoreTarget, journal: &RecoveryJournal) -> Self {
-        let record = journal
-            .0
-            .iter()
-            .rev()
-            .find_map(|entry| entry.values.get(RECORD))
-            .map_or("", String::as_str);
-        let fact = |name: &str| {
-            record
-                .lines()
-                .find_map(|line| Some(line.strip_prefix(name)?.strip_prefix('=')?.to_owned()))
-        };
+        let facts = journal.script_facts(GuidedScript::Restore);
+        let fact = |name: &str| facts.get(name).map(|value| (*value).to_owned());
         let was_running = fact("own").is_some();
         Self {
             store: format!("postgres.{}", target.cluster),

@@ -86,6 +86,7 @@ impl SavedPlan {
         } = &self.procedure;
         let identity = match &intent.restore {
             Some(target) => serde_json::json!([system, environment, epoch, target.cluster, target.moment()]),
+            None if intent.migrate.is_some() => serde_json::json!([system, environment, epoch, intent.migrate]),
             None => serde_json::json!([system, environment, epoch, intent.lost, intent.to]),
         };
         digest(identity.to_string().as_bytes())[..12].to_owned()

@@ -33,6 +33,9 @@ pub(crate) struct ChangeStatus<'a> {
     pub aborted: bool,
     /// The command that prints those commands.
     pub abort: String,
+    /// In a migration, `abort` runs the commands instead.
+    #[serde(skip)]
+    is_migration: bool,
 }
 
 #[derive(Serialize)]
@@ -42,7 +45,7 @@ pub(crate) struct ChangedStep<'a> {
 }
 
 impl<'a> ChangeStatus<'a> {
-    fn new(changes: &ReversibleChanges<'a>, directory: &str) -> Option<Self> {
+    fn new(procedure: &Procedure, changes: &ReversibleChanges<'a>, directory: &str) -> Option<Self> {
         let steps = changes.steps.iter().map(|step| ChangedStep {
             id: &step.id,
             title: &step.title,
@@ -52,12 +55,15 @@ impl<'a> ChangeStatus<'a> {
             steps: steps.collect(),
             aborted: changes.was_aborted,
             abort,
+            is_migration: procedure.migration.is_some(),
         })
     }
 
     fn to_text(&self) -> String {
         let mut text = if self.aborted {
             "\nThese steps have changed the system. hagen has not checked whether you have undone them:\n".to_owned()
+        } else if self.is_migration {
+            "\nThese steps have begun. Their changes stay until you finish the migration or undo them:\n".to_owned()
         } else {
             "\nThese steps have changed the system. Their changes stay until you finish the recovery or undo them:\n"
                 .to_owned()
@@ -65,7 +71,12 @@ impl<'a> ChangeStatus<'a> {
         for step in &self.steps {
             let _ = writeln!(text, " {}  {}", step.id, step.title);
         }
-        let _ = writeln!(text, "To print the commands that undo them, run: {}", self.abort);
+        let purpose = if self.is_migration {
+            "undo them"
+        } else {
+            "print the commands that undo them"
+        };
+        let _ = writeln!(text, "To {purpose}, run: {}", self.abort);
         text
     }
 }
@@ -217,7 +228,7 @@ impl<'a> RecoveryStatus<'a> {
             runner: None,
             finished: current.is_none(),
             steps,
-            changes: ChangeStatus::new(changes, directory),
+            changes: ChangeStatus::new(procedure, changes, directory),
         }
     }
 

@@ -25,6 +25,7 @@ mod jobs;
 mod kubernetes;
 mod machines;
 mod manifest;
+pub(crate) mod migrate;
 mod patch;
 mod patroni;
 pub(crate) mod recovery;

@@ -20,6 +20,7 @@ use crate::verdict::assessed_procedure;
 
 const TEMPLATE: &str = "runbooks/region.md.tera";
 const RESTORE_TEMPLATE: &str = "runbooks/restore.md.tera";
+const MIGRATION_TEMPLATE: &str = "runbooks/migration.md.tera";
 
 /// So many known losses leave room for the steps on the first screen.
 const MISSING_SHOWN: usize = 6;
@@ -150,6 +151,7 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
                 to,
                 new: Some(new),
                 restore: None,
+                migrate: None,
             },
             commands,
         );
@@ -161,6 +163,7 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
                     to: Some(name.clone()),
                     new: None,
                     restore: None,
+                    migrate: None,
                 },
                 vec![command(&["--planned", "--to", name])],
             );
@@ -250,6 +253,7 @@ pub(super) fn outline_loss(plan: &Plan<'_>, lost: &str) -> RecoveryPage {
             to,
             new,
             restore: None,
+            migrate: None,
         },
         &["--lost", lost],
     )
@@ -259,6 +263,8 @@ pub(super) fn outline_loss(plan: &Plan<'_>, lost: &str) -> RecoveryPage {
 pub(crate) fn render_readme(engine: &Engine, procedure: &Procedure) -> Result<String, TemplateError> {
     let template = if procedure.intent.restore.is_some() {
         RESTORE_TEMPLATE
+    } else if procedure.migration.is_some() {
+        MIGRATION_TEMPLATE
     } else {
         TEMPLATE
     };

@@ -52,7 +52,7 @@ pub(crate) fn assessed_procedure(plan: &Plan<'_>, intent: &Intent, inputs: &Inpu
             .chain(assumed.into_iter().cloned())
             .collect(),
     });
-    if intent.restore.is_some() {
+    if intent.is_guided() {
         procedure.rto = procedure.forecast.as_ref().and_then(|forecast| forecast.outage.target);
         procedure.rpo = None;
     }

@@ -15,6 +15,7 @@ use super::references::{find_uncalled_stores, find_unread_references};
 use super::unjudged::find_unjudged;
 use super::urgency::is_notable;
 use crate::assess::derivation::Actor;
+use crate::assess::migrations::pending_migrations;
 use crate::assess::scenarios::{
     ALL, EVERY_REGION, FailureScenario, FaultCase, Impact, PlanSource, System, propagate_impacts,
 };
@@ -343,6 +344,7 @@ fn collect_scenarios(system: &System<'_>, scenarios: Vec<model::Scenario>) -> As
         unjudged: Vec::new(),
         unread_references: find_unread_references(blueprint, system.call_graph()),
         uncalled_stores: find_uncalled_stores(blueprint),
+        pending_migrations: pending_migrations(blueprint),
         state: None,
         system: blueprint.name.clone(),
         environment: blueprint.environment.clone(),

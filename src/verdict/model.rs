@@ -6,6 +6,7 @@ use serde::Serialize;
 use super::condition::{LagCondition, TimeCondition};
 use crate::assess::derivation::{Derivation, Role, Term};
 use crate::assess::levels::Level;
+use crate::assess::migrations::PendingMigration;
 use crate::assess::requirement::Requirement;
 use crate::assess::state::State;
 use crate::assess::time::{Bound, Millis, Time};
@@ -39,6 +40,9 @@ pub(crate) struct Assessment {
     /// The entries of `stores` that no service is known to call.
     #[serde(rename = "uncalledStores")]
     pub uncalled_stores: Vec<String>,
+    /// The clusters that have `migrateFrom`. Absent if there are none.
+    #[serde(default, rename = "pendingMigrations", skip_serializing_if = "Vec::is_empty")]
+    pub pending_migrations: Vec<PendingMigration>,
     /// The answer to `--lose` and `--load`. `scenarios` is empty then.
     pub state: Option<WhatIf>,
 }

@@ -24,6 +24,7 @@ pub(super) fn plan_recovery(plan: &Plan<'_>, lost: &str) -> RegionRecovery {
             to,
             new,
             restore: None,
+            migrate: None,
         },
     )
 }
@@ -39,6 +40,7 @@ pub(super) fn plan_rebuild(blueprint: &Blueprint, new: NewRegion) -> RegionRecov
             to: None,
             new: Some(new),
             restore: None,
+            migrate: None,
         },
     )
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::model::{UnreadCause, UnreadReference};
 use crate::assess::callers::CallGraph;
+use crate::assess::migrations::pending_migrations;
 use crate::blueprint::{Blueprint, ItemRef, Service};
 use crate::document::Path;
 use crate::plan::calls::needs_with_fallbacks;
@@ -50,6 +51,13 @@ pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -
     let mut all = list_unread_entries(blueprint);
     let gaps = find_wiring_gaps(blueprint);
     for gap in &gaps.stale {
+        // Such a client goes wrong only at the cutover. Until then it rightly gets the results of the source.
+        if gap.is_source && (gap.is_needed || gap.former.is_some()) {
+            continue;
+        }
+        all.push(wiring_reference(gap.service, &gap.at, gap.describe()));
+    }
+    for gap in gaps.cutover.iter().filter(|gap| gap.misleads_results()) {
         all.push(wiring_reference(gap.service, &gap.at, gap.describe()));
     }
     // Without any address, a service cannot be using another datastore.
@@ -96,6 +104,13 @@ pub(super) fn find_uncalled_stores(blueprint: &Blueprint) -> Vec<String> {
             callers.entry(need.reference).or_default().push(&service.name);
         }
     }
+    for migration in pending_migrations(blueprint) {
+        if let Some(source) = migration.source {
+            let clients = callers.remove(&migration.cluster).unwrap_or_default();
+            callers.entry(source).or_default().extend(clients);
+        }
+    }
+
     let uncalled = blueprint.extensions().stores.iter().filter_map(|(name, store)| {
         let item = format!("stores.{name}");
         let members = Vec::from_iter(store.services.iter().map(|it| it.as_str()));

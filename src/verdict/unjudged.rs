@@ -148,6 +148,12 @@ impl TargetBlock<'_> {
                 other.source
             );
         }
+        let mut empty = blueprint
+            .migrations()
+            .map(|(cluster, _)| ItemRef::Postgres(&cluster.name).to_string());
+        if let Some(cluster) = empty.find(|cluster| items.contains(cluster.as_str())) {
+            return format!("{cluster} has no results of its own until its migration");
+        }
         match (target.scenario, target.objective) {
             (Some(name), ObjectiveKind::Rto) => {
                 format!("hagen derives no outage in `{name}` for anything that this objective covers")

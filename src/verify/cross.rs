@@ -105,6 +105,11 @@ fn externally_created_names(blueprint: &Blueprint) -> BTreeSet<&str> {
     let mounted = mounted.flat_map(|volume| [&volume.secret, &volume.config_map]);
     let written = postgres.chain(redis).map(|tls| &tls.secret).chain(mounted).flatten();
     let mut names: BTreeSet<&str> = written.map(|name| name.as_str()).collect();
+    names.extend(
+        blueprint
+            .migrations()
+            .map(|(_, source)| source.password.secret.as_str()),
+    );
     for service in blueprint.services.iter().chain(&blueprint.jobs) {
         names.extend(
             blueprint

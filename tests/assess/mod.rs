@@ -14,6 +14,7 @@ mod command;
 mod conditions;
 mod derivations;
 mod findings;
+mod migration;
 mod page;
 mod pods;
 mod properties;

@@ -16,6 +16,7 @@ mod exclusions;
 mod false_positives;
 mod invariance;
 mod levels;
+mod migration;
 mod noise;
 mod object_levels;
 mod operators;

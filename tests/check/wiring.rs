@@ -87,13 +87,10 @@ fn assess_names_the_variable() {
 }
 
 #[test]
-fn an_init_container_needs_the_host_itself_and_connects_no_application() {
+fn an_init_container_gets_the_host_by_name_and_connects_no_application() {
     let shell = imported("--managed");
     let waiting_for = |host: &str| format!("{{name: wait, image: 'postgres:16.4', command: [pg_isready, -h, {host}]}}");
-    for (host, expected) in [
-        ("db", "replace the host by `postgres-main-pool`"),
-        ("postgres-main-pool", "RT103"),
-    ] {
+    for (host, expected) in [("db", "`{name: NEW_HOST}`"), ("postgres-main-pool", "RT103")] {
         let block = format!(
             "container: {{env: null}}, pod: {{initContainers: [{}]}}",
             waiting_for(host)
@@ -110,9 +107,9 @@ fn a_datastore_of_another_kind_explains_no_address() {
 }
 
 #[test]
-fn a_name_in_lower_case_refers_to_another_variable() {
+fn a_name_with_a_dot_refers_to_another_variable() {
     let shell = imported("--managed");
-    shell.edit("b.yaml", "name: DATABASE_HOST", "name: Database__Host");
+    shell.edit("b.yaml", "name: DATABASE_HOST", "name: database.host");
     check_web(&shell, MOVED).prints("replace the host by `$(NEW_HOST)`");
     shell.edit("b.yaml", "value: db", "value: $(DATABASE_HOST)");
     check_web(&shell, &format!("{MOVED}, {MAPPED}"))

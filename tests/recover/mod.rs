@@ -11,6 +11,10 @@ mod fence;
 mod holds;
 #[cfg(unix)]
 mod journal;
+#[cfg(unix)]
+mod migrate_plan;
+#[cfg(target_os = "linux")]
+mod migrate_script;
 mod outline;
 mod plans;
 #[cfg(unix)]

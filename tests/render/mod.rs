@@ -13,6 +13,7 @@ mod existing_cluster;
 mod gitops;
 mod invariants;
 mod machines;
+mod migration;
 mod overrides;
 mod plan;
 mod platform;

@@ -54,6 +54,36 @@ pub(super) fn check_object_names(blueprint: &Blueprint) -> Vec<Diagnostic> {
     problems
 }
 
+/// hagen does not know the objects of a source, but charts and operators name them after its workload or Service.
+pub(super) fn check_source_names(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    let mut problems = Vec::new();
+    for (cluster, source) in blueprint.migrations() {
+        let Some(service) = source.local_service(&blueprint.namespace) else {
+            continue;
+        };
+        let location = blueprint.locate_source(source);
+        let mut taken = vec![service.trim_end_matches("-headless").trim_end_matches("-hl")];
+        taken.extend(location.service.map(|workload| workload.name.as_str()));
+        if let Some((name, store)) = location.store {
+            taken.extend(store.service_stems(name));
+        }
+
+        let objects = cluster_objects(blueprint, cluster);
+        if let Some((kind, name)) = objects.iter().find(|(_, name)| taken.contains(&name.as_str())) {
+            let place = Place::Value(path!["postgres", &cluster.name, "migrateFrom", "host"]);
+            let title = format!("the new {kind} would have the source's name, `{name}`");
+            let problem = Diagnostic::error("BP681", place, title)
+                .because("both run in one namespace, where their pods, ServiceAccounts and budgets would collide")
+                .fix(format!(
+                    "rename `postgres.{}`, or give it another `instance.id`",
+                    cluster.name
+                ));
+            problems.push(problem);
+        }
+    }
+    problems
+}
+
 fn describe_collision(at: Path, owner: &Postgres, (kind, name): &KindAndName) -> Diagnostic {
     let other = path!["postgres", &owner.name];
     let title = format!("`{at}` and `{other}` would both have the {kind} `{name}`");

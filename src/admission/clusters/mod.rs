@@ -16,6 +16,7 @@ use review::ClusterReview;
 /// The problems of all CloudNativePG clusters.
 pub(crate) fn check_clusters(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut problems = collisions::check_object_names(blueprint);
+    problems.extend(collisions::check_source_names(blueprint));
     for cluster in blueprint.cnpg_clusters() {
         let mut review = ClusterReview::new(blueprint, cluster);
         // A field gets only its first problem, so the order goes from its form to its meaning.

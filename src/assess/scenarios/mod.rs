@@ -17,6 +17,7 @@ mod decision;
 mod declared;
 mod destinations;
 mod displacement;
+mod empty_cluster;
 mod hit;
 mod hosted;
 mod lifecycle;

@@ -174,7 +174,7 @@ fn later_causes<'a>(
 /// database which is back after 20 s.
 pub(crate) fn propagate_impacts<'a>(system: &'a System<'_>, case: &'a FaultCase) -> BTreeMap<String, Impact<'a>> {
     let mut impacts = BTreeMap::new();
-    for (item, effect) in &case.effects {
+    for (item, effect) in system.counted_effects(case) {
         impacts.insert(item.clone(), Impact::direct(item, effect));
     }
 
@@ -238,7 +238,8 @@ fn inherited_impacts<'a>(system: &'a System<'_>, case: &'a FaultCase) -> Vec<Imp
 fn initial_causes<'a>(system: &'a System<'_>, case: &'a FaultCase) -> Vec<LocatedCause<'a>> {
     let switches = system.switches.iter().map(|(name, switch)| (name, &switch.effect));
     // The later sorts are stable, so this order decides which of two equally long outages is reported as the cause.
-    let effects = case.effects.iter().rev().chain(&case.outside).chain(switches);
+    let direct = system.counted_effects(case).into_iter().rev();
+    let effects = direct.chain(&case.outside).chain(switches);
     effects
         .filter_map(|(item, effect)| locate_cause(system, item, Cow::Borrowed(effect)))
         .collect()

@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::OnceLock;
 
-use super::case::Effect;
+use super::case::{Effect, FaultCase};
+use super::empty_cluster::EmptyCluster;
 use super::switch::{SwitchOutage, switch_outages};
 use crate::assess::callers::CallGraph;
 use crate::assess::constants::{Constant, REPAIR};
 use crate::assess::derivation::{Derivation, Term};
+use crate::assess::migrations::{PendingMigration, pending_migrations};
 use crate::assess::people::{self, Alarm};
 use crate::assess::state::RegionShortages;
 use crate::assess::survival::replacements::PlacedCluster;
@@ -75,7 +77,8 @@ pub(crate) struct System<'a> {
     pub blueprint: &'a Blueprint,
     /// The recovery from the loss of a region. The procedure is built on this module, so the caller brings it.
     pub recovery: &'a (dyn Fn(&str) -> RegionRecovery + Sync),
-    callers: BTreeMap<&'a str, Vec<(&'a Service, &'a Need)>>,
+    callers: BTreeMap<String, Vec<(&'a Service, &'a Need)>>,
+    empty_clusters: BTreeMap<String, EmptyCluster>,
     /// The effect of each switch on the services that rely on it, by reference.
     pub switches: BTreeMap<String, SwitchOutage>,
     call_graph: OnceLock<CallGraph>,
@@ -134,17 +137,28 @@ impl<T> Deref for SystemPart<'_, T> {
 
 impl<'a> System<'a> {
     pub(crate) fn new(blueprint: &'a Blueprint, recovery: &'a (dyn Fn(&str) -> RegionRecovery + Sync)) -> Self {
-        let mut callers: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+        let mut callers: BTreeMap<String, Vec<_>> = BTreeMap::new();
         for service in &blueprint.services {
             service
                 .needs
                 .iter()
-                .for_each(|need| callers.entry(&need.reference).or_default().push((service, need)));
+                .for_each(|need| callers.entry(need.reference.clone()).or_default().push((service, need)));
+        }
+
+        let mut empty_clusters = BTreeMap::new();
+        for migration in pending_migrations(blueprint) {
+            // The source has the data of these clients, so it must meet their RPO.
+            if let Some(source) = &migration.source {
+                let clients = callers.get(&migration.cluster).cloned().unwrap_or_default();
+                callers.entry(source.clone()).or_default().extend(clients);
+            }
+            empty_clusters.insert(migration.cluster.clone(), EmptyCluster::new(migration));
         }
         Self {
             blueprint,
             recovery,
             callers,
+            empty_clusters,
             switches: switch_outages(blueprint),
             call_graph: OnceLock::new(),
             placed: OnceLock::new(),
@@ -190,6 +204,22 @@ impl<'a> System<'a> {
     /// The services on any platform that need an item.
     pub(crate) fn callers(&self, item: &str) -> &[(&'a Service, &'a Need)] {
         self.callers.get(item).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn pending_migration(&self, item: &str) -> Option<&PendingMigration> {
+        self.empty_clusters.get(item).map(|cluster| &cluster.migration)
+    }
+
+    /// The direct effects of a fault, by item. Every result is made from these, so none counts on an empty cluster.
+    pub(super) fn counted_effects<'c>(&'c self, case: &'c FaultCase) -> Vec<(&'c String, &'c Effect)> {
+        let mut effects = Vec::new();
+        for (item, derived) in &case.effects {
+            match self.empty_clusters.get(item) {
+                Some(cluster) => effects.extend(cluster.replace_effect(derived).map(|effect| (item, effect))),
+                None => effects.push((item, derived)),
+            }
+        }
+        effects
     }
 
     fn part<T>(&'a self, section: &str, name: &str, inner: &'a T) -> SystemPart<'a, T> {

@@ -48,7 +48,8 @@ impl<'a> Aftermath<'a> {
             own.peek().is_some() && own.all(|part| part.left.least.min(part.running.least) == part.before.least)
         };
         let blueprint = self.plan.blueprint;
-        let clusters = blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted());
+        // Intact instances of a new cluster do not show that its source is spared.
+        let clusters = blueprint.clusters_in_use().filter(|cluster| cluster.is_self_hosted());
         let clusters = clusters.filter(|cluster| !self.may_hit_observed_pods(cluster, region));
         let clusters = clusters.map(|cluster| ItemRef::Postgres(&cluster.name));
         let stores = clusters.chain(blueprint.redis.iter().map(|store| ItemRef::Redis(&store.name)));

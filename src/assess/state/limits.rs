@@ -241,12 +241,11 @@ pub(crate) fn capacity_limits(sites: &[&DamagedRegion<'_>], load: Load) -> Vec<L
         limits.extend(node_limits(site, load, scaling));
         limits.extend(
             site.blueprint
-                .postgres
-                .iter()
+                .clusters_in_use()
                 .filter_map(|cluster| pool_limit(site, cluster, load, scaling)),
         );
     }
-    for cluster in sites.iter().take(1).flat_map(|site| &site.blueprint.postgres) {
+    for cluster in sites.iter().take(1).flat_map(|site| site.blueprint.clusters_in_use()) {
         if sites.iter().any(|site| cluster.role(site.plan.region).is_some()) {
             limits.push(connection_limit(sites, cluster, load, scaling));
             limits.extend(wal_replay_limit(sites, cluster, load));

@@ -150,6 +150,9 @@ fn weakest_link(site: &DamagedRegion<'_>, items: &ServingByName, need: &Need) ->
     if need.target != NeedTarget::Postgres {
         return here("edge.mesh").filter(|_| need.target == NeedTarget::Service);
     }
+    if site.blueprint.migration_source(&need.name).is_some() {
+        return None;
+    }
     let copy = here(&need.reference).filter(|_| reads_copy(site, need));
     // Only a pool on Kubernetes leads to another region.
     let leads = site.plan.region.is_primary()

@@ -91,7 +91,7 @@ impl Shortfalls {
     }
 
     fn add_connections(&mut self, site: &DamagedRegion<'_>, all: &[&DamagedRegion<'_>], load: Load, scaling: Scaling) {
-        for cluster in &site.blueprint.postgres {
+        for cluster in site.blueprint.clusters_in_use() {
             let at = path!["postgres", cluster.name];
             let pools = pool_limit(site, cluster, load, scaling);
             // Without any pool, the cluster itself is down, and its recovery brings one back.

@@ -15,8 +15,7 @@ pub(crate) fn store_states(site: &DamagedRegion<'_>) -> Vec<Serving> {
     let blueprint = site.blueprint;
     let region = site.plan.region;
     let clusters = blueprint
-        .postgres
-        .iter()
+        .clusters_in_use()
         .filter(|store| store.role(region).is_some())
         .map(|store| postgres_state(site, store));
     clusters

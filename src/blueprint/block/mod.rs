@@ -30,7 +30,7 @@ pub(crate) struct BlockFields {
     pod: Fields,
     /// More fields of the main container, such as `envFrom` or `volumeMounts`.
     #[serde(skip_serializing_if = "Fields::is_empty")]
-    container: Fields,
+    pub container: Fields,
     /// More fields of the Service's `spec`. An entry of `ports` replaces hagen's for the same port.
     #[serde(skip_serializing_if = "Fields::is_empty")]
     service: Fields,
@@ -52,7 +52,7 @@ pub(crate) struct BlockFields {
 #[schemars(deny_unknown_fields, extend("examples" = [{"pod": {"nodeSelector": {"pool": "apps"}}}]))]
 pub(crate) struct RegionalBlock {
     #[serde(flatten)]
-    common: BlockFields,
+    pub common: BlockFields,
     /// Values for one region, such as an ARN, by the region's name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"us-east-1": {"pod": {"nodeSelector": {"pool": "apps"}}}}]))]
@@ -89,6 +89,9 @@ pub(crate) enum KeptPart {
     /// A dependency on a service, on an entry of `stores` or on a CloudNativePG Cluster with `instance.id` sets no
     /// variables, unless the service asks for them.
     Variables,
+    /// The ConfigMap with the service's name is yours, so hagen sets the variables in the container. `variables`
+    /// implies this if the main container reads that ConfigMap.
+    ConfigMap,
     /// The block may name the main container and the Service, set their `app.kubernetes.io` labels, and set the
     /// Service's selector.
     Names,

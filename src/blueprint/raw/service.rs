@@ -122,7 +122,8 @@ pub struct Service {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub route: Option<Route>,
     /// Environment variables. A value is a string, or `{from: NEED, text: TEXT}` for a template with a dependency's
-    /// connection settings.
+    /// connection settings. A template replaces the main container's variable of that name in `kubernetes` or
+    /// `adopted`. Another container gets it through an `env` entry that has only the name.
     /// As in Kubernetes, `$(NAME)` expands to another variable of the service, including one that hagen sets or that comes from a
     /// secret. Use `$$(NAME)` for the literal text `$(NAME)`.
     #[serde(rename = "env", default, skip_serializing_if = "BTreeMap::is_empty")]

@@ -92,7 +92,7 @@ text!(
 );
 text!(
     /// The name of an environment variable.
-    EnvName, {"type": "string", "pattern": "^[A-Z_][A-Z0-9_]{0,127}$", "examples": ["LOG_LEVEL"]}
+    EnvName, {"type": "string", "pattern": "^[A-Za-z_][A-Za-z0-9_]{0,127}$", "examples": ["LOG_LEVEL"]}
 );
 text!(
     /// A cron schedule in UTC: five fields, which may name days and months, or a word such as `@daily`.

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use serde_json::Value;
+
 use super::Resolver;
 use crate::blueprint::block::layers::{BlockLayers, ResolvedBlock};
 use crate::blueprint::block::{KeptPart, RegionalBlock};
@@ -20,6 +22,32 @@ pub(super) fn remove_default_mounts(spec: &mut raw::Blueprint, extensions: &Exte
     {
         if let Some(service) = spec.services.get_mut(name) {
             service.security.writable = own.security.writable.clone().unwrap_or_default();
+        }
+    }
+}
+
+/// `env.NAME: {from, text}` replaces the main container's entry of that name, because an overlay cannot remove one item
+/// of a list. The entry keeps its name and position, so that messages about later entries show the right line.
+pub(super) fn clear_replaced_variables(spec: &mut raw::Blueprint, extensions: &mut Extensions) {
+    for (name, service) in &mut spec.services {
+        let composed = Vec::from_iter(
+            service
+                .composed_variables()
+                .map(|(variable, _)| Value::from(variable.as_str())),
+        );
+        let block = extensions
+            .services
+            .get_mut(name)
+            .and_then(|own| own.kubernetes.as_mut());
+        let adopted = service.adopted.as_mut().map(|adopted| &mut adopted.container);
+        let container = adopted.or(block.map(|block| &mut block.fields.common.container));
+        let Some(Value::Array(entries)) = container.and_then(|container| container.0.get_mut("env")) else {
+            continue;
+        };
+        for entry in entries.iter_mut().filter_map(Value::as_object_mut) {
+            if entry.get("name").is_some_and(|variable| composed.contains(variable)) {
+                entry.retain(|key, _| key == "name");
+            }
         }
     }
 }

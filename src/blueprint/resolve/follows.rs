@@ -10,6 +10,10 @@ impl Resolver<'_> {
         let mut followed: Vec<&str> = Vec::new();
         for new in clusters {
             let Some(reference) = &new.spec.follows else { continue };
+            // BP680 refuses the pair, so advice on how to make `follows` work would mislead.
+            if self.extensions.migration_source(&new.name).is_some() {
+                continue;
+            }
             let at = path!["postgres", &new.name, "follows"];
             if !self.check_reference(&at, reference.as_str(), &["postgres"]) {
                 continue;

@@ -429,7 +429,9 @@ impl Resolver<'_> {
                 REPLICATION => cluster.spec.cross_region.is_none(),
                 _ => false,
             };
-            if is_usable && merged.keeps(KeptGroup::Settings) {
+            // The checks of `migrateFrom` refuse this name, and say where it belongs instead.
+            let is_of_source = name == "postgres" && self.extensions.migration_source(&cluster.name).is_some();
+            if is_of_source || (is_usable && merged.keeps(KeptGroup::Settings)) {
                 continue;
             }
             let place = if is_written || merged.keeps(KeptGroup::Settings) {

@@ -90,9 +90,13 @@ impl Resolver<'_> {
             "redis"
         };
         let store = path![section, &need.name];
-        let mut problem = Diagnostic::error("BP135", place, title).because(because).fix(format!(
-            "{way}; or set the address yourself: `env: {{{variable}: HOST}}`"
-        ));
+        // BP680 refuses `crossRegion` until the cutover, and a fixed address would not follow the cutover.
+        let fix = if need.target == NeedTarget::Postgres && self.extensions.migration_source(&need.name).is_some() {
+            format!("migrate with `{primary}` as the only region, and then add the others together with `crossRegion`")
+        } else {
+            format!("{way}; or set the address yourself: `env: {{{variable}: HOST}}`")
+        };
+        let mut problem = Diagnostic::error("BP135", place, title).because(because).fix(fix);
         problem.rests_on = ["crossRegion", "regions", "manager", "platform"]
             .map(|field| store.key(field))
             .to_vec();

@@ -1,5 +1,6 @@
 //! Describes string formats in words, so that messages need not show a regular expression.
 
+use crate::blueprint::migration::SOURCE_NAME;
 use crate::blueprint::raw::prose::{COMMAND, PROSE};
 use crate::blueprint::raw::{FOREIGN_NAME, LINE, SCHEDULE};
 
@@ -228,10 +229,10 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
             Fix::Rule("use letters, digits, `-`, `_` and `.`, beginning with a letter or digit"),
         );
     }
-    if pattern.starts_with("^[A-Z_][A-Z0-9_]") {
+    if pattern.starts_with("^[A-Za-z_][A-Za-z0-9_]{0,127}") {
         return owned(
             "it must be the name of an environment variable",
-            Fix::Rule("use capital letters, digits and `_`; other names go into `kubernetes.container.env`"),
+            Fix::Rule("use letters, digits and `_`; other names go into `kubernetes.container.env`"),
         );
     }
     if pattern.starts_with("^(services|postgres") {
@@ -274,6 +275,12 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
         return owned(
             "it must be one line of shell",
             Fix::Rule("join several commands with `&&`, or call a script"),
+        );
+    }
+    if pattern == SOURCE_NAME {
+        return owned(
+            "it must be the name of one database, role, schema or extension of the source",
+            Fix::Rule("use at most 63 letters, digits, `_`, `-`, `.` and `@`, without quotes or wildcards"),
         );
     }
     if pattern == FOREIGN_NAME {

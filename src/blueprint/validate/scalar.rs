@@ -15,6 +15,7 @@ use crate::blueprint::units::{Bytes, Cpu, Duration, Percent, Rate, Throughput, U
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::node::{Entry, Node, Scalar, ScalarType};
 use crate::document::{Path, Step};
+use crate::path;
 
 impl Walker {
     pub(super) fn check_scalar(&mut self, node: &Node, outer: &Value, schema: &Value, path: &Path) {
@@ -29,6 +30,9 @@ impl Walker {
             self.report_wrong_type(node, wanted, outer, path);
             return;
         };
+        if self.reject_connection_string(node, &scalar.text, path) {
+            return;
+        }
         // A placeholder in a block scalar is one without its final line break, too.
         let is_joined = get("pattern").is_some_and(|pattern| pattern == PROSE || pattern == COMMAND);
         let joined = is_joined.then(|| Scalar {
@@ -67,6 +71,23 @@ impl Walker {
                 self.check_ambiguous_value(node, scalar, path);
             }
         }
+    }
+
+    /// People paste the address that their application uses into `migrateFrom.host`. Returns whether they did.
+    fn reject_connection_string(&mut self, node: &Node, text: &str, path: &Path) -> bool {
+        let is_source_host = path.steps().ends_with(path!["migrateFrom", "host"].steps());
+        // An IPv6 address has at least two colons.
+        let has_port = text.matches(':').count() == 1;
+        if !is_source_host || !(has_port || text.contains(['/', '@', '='])) {
+            return false;
+        }
+        // Reports mask the source line of BP014.
+        let id = if text.contains(['@', '=']) { "BP014" } else { "BP019" };
+        let title = format!("`{path}` must be only a host name or an IP address");
+        let fix = "move the other parts to `port`, `database`, `user` and `password: {secret: NAME, key: KEY}`";
+        self.problems
+            .push(Diagnostic::error(id, Place::Span(node.span), title).fix(fix));
+        true
     }
 
     fn check_unit(&mut self, node: &Node, scalar: &Scalar, unit: &str, path: &Path) {
@@ -360,7 +381,7 @@ impl Walker {
 }
 
 /// A value that was refused, as a message shows it: its beginning, and nothing of what may be a credential.
-fn display_value(text: &str, path: &Path) -> String {
+pub(super) fn display_value(text: &str, path: &Path) -> String {
     let name = path.steps().iter().rev().find_map(|step| match step {
         Step::Key(name) => Some(&**name),
         Step::Index(_) => None,

@@ -17,7 +17,7 @@ pub enum Recover {
     ///
     /// The plan has one output directory for each stage. A stage is the state of the system at one point of the recovery:
     /// `alone` (without the lost region), `joining` (the new region runs but gets no clients), `serving` (it has
-    /// replaced the lost one), `moved` (after a planned move) or `settled` (after a restore).
+    /// replaced the lost one), `moved` (after a planned move) or `settled` (after a restore or a migration).
     Plan(Plan),
     /// Check whether the plan would work right now. This changes nothing, and exits with 0 only if every check passes.
     Ready(Ready),
@@ -28,7 +28,7 @@ pub enum Recover {
     /// Skip the commands of a step, because you did it another way. The checks of its result must still pass.
     Skip(Decide),
     /// End a recovery attempt, discard its approvals, and print the rollback commands. This is possible only before a
-    /// database is promoted or replaced.
+    /// database is promoted or replaced. In a migration, it also runs the rollback, and is possible until the cutover.
     Abort(Abort),
     /// Apply only the differences between two rendered outputs to one cluster. The steps of a plan run this command.
     Apply(ApplyStage),
@@ -39,7 +39,7 @@ pub enum Recover {
 }
 
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("what").required(true).args(["lost", "planned", "restore", "again"]))]
+#[command(group = ArgGroup::new("what").required(true).args(["lost", "planned", "restore", "migrate", "again"]))]
 pub struct Plan {
     #[command(flatten)]
     pub blueprint: Blueprint,
@@ -54,8 +54,12 @@ pub struct Plan {
     #[arg(long, value_name = "STORE", requires = "at", conflicts_with_all = ["to", "new", "balancer", "with"])]
     pub restore: Option<String>,
     /// The point in time to restore to, with its time zone: '2026-03-02T14:05:00Z'. Or 'latest', for all archived WAL.
-    #[arg(long, value_name = "TIME", conflicts_with_all = ["lost", "planned", "again"])]
+    #[arg(long, value_name = "TIME", conflicts_with_all = ["lost", "planned", "migrate", "again"])]
     pub at: Option<String>,
+    /// Copy the data of a cluster's `migrateFrom` into that cluster, such as 'postgres.main', and move its clients.
+    /// hagen first measures the outage in a rehearsal, and asks for your approval.
+    #[arg(long, value_name = "STORE", conflicts_with_all = ["to", "new", "zones", "balancer", "with"])]
+    pub migrate: Option<String>,
     /// Make the plan in the output directory again, from its own copy of the blueprint.
     #[arg(long, conflicts_with_all = ["files", "environment", "to", "new", "templates", "with"])]
     pub again: bool,
@@ -179,7 +183,7 @@ pub struct Run {
     #[arg(long, conflicts_with_all = ["take_over", "wait", "until", "phase"])]
     pub dry_run: bool,
     /// Run the plan as an exercise. This really stops the region, so the blueprint must set `operations.recovery.allowDrills`.
-    /// A restore drill only restores a copy, and does not need that setting.
+    /// A restore drill only restores a copy, and a migration drill only rehearses. Neither needs that setting.
     #[arg(long)]
     pub drill: bool,
     /// Take the recovery over from another engineer who is running it now.
@@ -215,7 +219,8 @@ pub struct Decide {
     /// The reason, for the journal and the report.
     #[arg(long, value_name = "TEXT")]
     pub because: String,
-    /// The name of the region that you fail over from, or of the database that you replace. Default: hagen asks for it.
+    /// The name of the region that you fail over from, or of the database that you replace or migrate.
+    /// Default: hagen asks for it.
     #[arg(long, value_name = "NAME")]
     pub confirm: Option<String>,
     /// The id in the command that the run printed. hagen refuses an approval if the evidence has changed since.

@@ -120,6 +120,14 @@ impl RegionSides<'_> {
             );
             if let Some(old) = old {
                 cloudnative::add_split_advice(new, &mut changes);
+                let sides = redirects::ClusterSides {
+                    blueprint: self.blueprint,
+                    old,
+                    new,
+                    shown: &shown,
+                    is_deployed: settings.deployed,
+                };
+                sides.rate_source_change(&mut changes);
                 recovered::rate_recovery_changes(self.blueprint, new, old, &mut changes);
                 changes.extend(existence::rate_takeover(new, old).map(|it| whole_change(ChangeKind::Changed, it)));
             }

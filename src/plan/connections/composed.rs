@@ -1,5 +1,6 @@
 //! The value of `env.NAME: {from, text}`: a text with the address and the login of a dependency in it.
 
+use super::urls::escape_name;
 use super::{AwaitedAddress, Connection, ServiceClient};
 use crate::blueprint::{Blueprint, Need, names, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
@@ -42,7 +43,11 @@ impl Connection {
                 EnvFragment::Secret(format!("{prefix}_{key}"), secret.clone()),
             )
         });
+        let implied = (self.implied.iter())
+            .filter(|(key, _)| !self.settings.contains_key(*key))
+            .map(|(key, value)| (placeholder_name(key), EnvFragment::Text((*value).to_owned())));
         settings
+            .chain(implied)
             .chain(self.authority.as_ref().map(|_| ("caFile".to_owned(), file)))
             .chain(secrets)
     }
@@ -62,12 +67,12 @@ impl Connection {
                 continue;
             }
             let (name, behind) = after.split_once('}').ok_or("")?;
-            all.push(
-                self.placeholder_values()
-                    .find(|(known, _)| known == name)
-                    .ok_or(name)?
-                    .1,
-            );
+            let (_, value) = self.placeholder_values().find(|(known, _)| known == name).ok_or(name)?;
+            let is_name_in_url = matches!(name, "user" | "database") && text.contains("://");
+            all.push(match value {
+                EnvFragment::Text(value) if is_name_in_url => EnvFragment::Text(escape_name(&value)),
+                EnvFragment::Text(_) | EnvFragment::Secret(..) => value,
+            });
             rest = behind;
         }
         all.push(EnvFragment::Text(rest.to_owned()));
@@ -98,10 +103,13 @@ impl ServiceClient<'_> {
     }
 }
 
-/// Whether a piece comes from the secret store. A password that CloudNativePG generates is not there.
+/// Whether a piece comes from the secret store. A password that CloudNativePG generates is not there, and
+/// neither is the existing password of a migration's source.
 pub(crate) fn has_stored_secret(blueprint: &Blueprint, pieces: &[EnvFragment]) -> bool {
     pieces.iter().any(|piece| match piece {
-        EnvFragment::Secret(_, reference) => !blueprint.is_generated_secret(reference.secret.as_str()),
+        EnvFragment::Secret(_, reference) => {
+            !blueprint.is_generated_secret(reference.secret.as_str()) && !blueprint.is_foreign_password(reference)
+        }
         EnvFragment::Text(_) => false,
     })
 }
@@ -134,7 +142,8 @@ pub(in crate::plan) fn check_placeholders(blueprint: &Blueprint) -> Vec<Diagnost
 fn check_text(blueprint: &Blueprint, need: &Need, text: &str, at: Place) -> Option<Diagnostic> {
     let mut awaited = None;
     for region in &blueprint.regions {
-        let mut connection = super::connect(blueprint, region, need);
+        // A source fills whatever its new cluster fills, and a fault must not wait for the cutover.
+        let mut connection = super::connect_after_cutover(blueprint, region, need);
         if connection.expand_placeholders(text).is_ok() {
             continue;
         }

@@ -36,6 +36,11 @@ pub(crate) fn url_secret(target: NeedTarget, store: &str, password: Option<&raw:
     }
 }
 
+/// A role or database in a URL. Of the characters that such a name may have, only the `@` of a cloud login is special.
+pub(super) fn escape_name(name: &str) -> String {
+    name.replace('@', "%40")
+}
+
 impl Connection {
     /// The variable of `env` and its value, if the need has that field and the blueprint knows enough.
     pub(crate) fn url_variable(&self, service: &Service) -> Option<(String, Url)> {
@@ -65,7 +70,8 @@ impl Connection {
             .iter()
             .find(|(key, _)| *key == "PASSWORD")
             .map(|(_, secret)| secret);
-        let login = password.map(|_| format!("{}:$({prefix}_PASSWORD)@", part("USER").unwrap_or_default()));
+        let user = escape_name(&part("USER").unwrap_or_default());
+        let login = password.map(|_| format!("{user}:$({prefix}_PASSWORD)@"));
         let login = login.unwrap_or_default();
         let text = match (self.need.target, place) {
             (NeedTarget::Postgres | NeedTarget::Redis, None) => {
@@ -84,7 +90,7 @@ impl Connection {
                     .map(|_| format!("&sslrootcert=$({prefix}_CA_FILE)"));
                 format!(
                     "postgresql://{login}{place}/{}{mode}{}",
-                    part("DATABASE")?,
+                    escape_name(&part("DATABASE")?),
                     authority.unwrap_or_default()
                 )
             }

@@ -3,20 +3,25 @@
 //! Every verdict follows `needs`, but a program follows its variables. The two part when a team adds a datastore to
 //! the blueprint of a running application.
 
+mod cutover;
 mod owners;
 mod written;
 
 use std::collections::BTreeSet;
 
-use super::calls::{kubernetes_workloads, needs_with_fallbacks};
-use super::connections::{Connection, connect};
+use super::calls::needs_with_fallbacks;
+use super::connections::{Connection, connect, connect_after_cutover};
 use crate::blueprint::block::KeptPart;
-use crate::blueprint::{Blueprint, Need, NeedTarget, Service, names};
+use crate::blueprint::migration::migrate_command;
+use crate::blueprint::{Blueprint, Need, Service, names};
 use crate::document::Path;
 use crate::knowledge::hosts::HostMention;
 use crate::knowledge::keys::{EngineHint, qualifying_words};
 use crate::knowledge::setting::SettingName;
 use crate::path;
+use cutover::MigrationWiring;
+pub(crate) use cutover::{CutoverCause, CutoverGap};
+pub(crate) use owners::source_item;
 use owners::{AddressedStore, HostOwners, plain_need};
 use written::{BlueprintSetting, BlueprintSettings};
 
@@ -44,6 +49,8 @@ pub(crate) struct StaleAddress<'a> {
     pub successor: String,
     /// Whether `needs` of the service has the successor.
     pub is_needed: bool,
+    /// Whether the successor has that host as the source of its migration.
+    pub is_source: bool,
 }
 
 /// A dependency on a datastore that no setting of the service leads to.
@@ -73,6 +80,7 @@ pub(crate) struct WiringGaps<'a> {
     pub stale: Vec<StaleAddress<'a>>,
     /// Without the dependencies for which `stale` already names the setting to change.
     pub unwired: Vec<UnwiredNeed<'a>>,
+    pub cutover: Vec<CutoverGap<'a>>,
 }
 
 impl StaleAddress<'_> {
@@ -94,7 +102,9 @@ impl StaleAddress<'_> {
         let (section, name) = self.successor.split_once('.')?;
         let written = self.service.needs.iter().find(|need| need.reference == self.successor);
         let need = written.cloned().unwrap_or_else(|| plain_need(section, name));
-        connect(blueprint, blueprint.primary(), &need).settings.remove("HOST")
+        connect_after_cutover(blueprint, blueprint.primary(), &need)
+            .settings
+            .remove("HOST")
     }
 }
 
@@ -118,23 +128,9 @@ pub(crate) fn find_wiring_gaps(blueprint: &Blueprint) -> WiringGaps<'_> {
         return gaps;
     }
 
-    for service in kubernetes_workloads(blueprint) {
-        let wiring = ServiceWiring::new(blueprint, &owners, service);
-        let mut stale = Vec::new();
-        for setting in &wiring.settings.written {
-            stale.extend(
-                setting
-                    .hosts
-                    .iter()
-                    .find_map(|host| wiring.stale_address(setting, host)),
-            );
-        }
-        for need in &service.needs {
-            if stale.iter().all(|address| address.successor != need.reference) {
-                gaps.unwired.extend(wiring.unwired_need(need));
-            }
-        }
-        gaps.stale.extend(stale);
+    let migrations = MigrationWiring::list(blueprint, &owners);
+    for service in blueprint.services.iter().chain(&blueprint.jobs) {
+        ServiceWiring::new(blueprint, &owners, &migrations, service).add_gaps(&mut gaps);
     }
     gaps
 }
@@ -149,9 +145,29 @@ pub(crate) fn address_placeholder(blueprint: &Blueprint, reference: &str) -> &'s
     }
 }
 
+/// How the existing data gets into a datastore, as the steps before and after the `edit` of a client.
+pub(crate) fn describe_move(blueprint: &Blueprint, store: &str, edit: &str) -> String {
+    let cluster = store
+        .strip_prefix("postgres.")
+        .and_then(|name| blueprint.postgres(name));
+    let command = migrate_command(store);
+    match cluster {
+        Some(cluster) if blueprint.migration_source(&cluster.name).is_some() => {
+            format!("{edit}; `migrateFrom` keeps the service on the source until you run the plan of `{command}`")
+        }
+        // A Cluster that was taken over has data already, so it cannot be the target of a migration.
+        Some(cluster) if cluster.uses_cnpg() && cluster.spec.cluster_id().is_none() => format!(
+            "{edit}; if the data is still in another PostgreSQL, set `{store}.migrateFrom` in the same change, and \
+             then run `{command}`"
+        ),
+        Some(_) | None => format!("copy any existing data to `{store}`, and then {edit}"),
+    }
+}
+
 struct ServiceWiring<'a, 'o> {
     blueprint: &'a Blueprint,
     owners: &'o HostOwners<'a>,
+    migrations: &'o [MigrationWiring<'a, 'o>],
     service: &'a Service,
     settings: BlueprintSettings,
     /// The items that it needs, and the item that it is a part of.
@@ -159,22 +175,75 @@ struct ServiceWiring<'a, 'o> {
 }
 
 impl<'a, 'o> ServiceWiring<'a, 'o> {
-    fn new(blueprint: &'a Blueprint, owners: &'o HostOwners<'a>, service: &'a Service) -> Self {
+    fn new(
+        blueprint: &'a Blueprint,
+        owners: &'o HostOwners<'a>,
+        migrations: &'o [MigrationWiring<'a, 'o>],
+        service: &'a Service,
+    ) -> Self {
         let mut needed = BTreeSet::from([owners.item_of_service(&service.name)]);
         for need in needs_with_fallbacks(service) {
-            if need.target == NeedTarget::Service {
-                needed.insert(owners.item_of_service(&need.name));
-            } else {
-                needed.insert(need.reference);
-            }
+            needed.insert(owners.item_of_need(&need));
         }
         Self {
             blueprint,
             owners,
+            migrations,
             service,
             settings: BlueprintSettings::read(service, blueprint.primary()),
             needed,
         }
+    }
+
+    /// Each kind of gap is reported only if no earlier one names the setting to change for the same datastore.
+    fn add_gaps(&self, gaps: &mut WiringGaps<'a>) {
+        let mut explained = BTreeSet::new();
+        for setting in &self.settings.written {
+            if let Some(stale) = setting.hosts.iter().find_map(|host| self.stale_address(setting, host)) {
+                explained.insert(stale.successor.clone());
+                gaps.stale.push(stale);
+            }
+        }
+        for migration in self.migrations {
+            if !explained.contains(&migration.reference)
+                && let Some(gap) = self.cutover_gap(migration)
+            {
+                explained.insert(gap.cluster.clone());
+                gaps.cutover.push(gap);
+            }
+        }
+        for need in &self.service.needs {
+            if self.runs_in_pods() && !explained.contains(&need.reference) {
+                gaps.unwired.extend(self.unwired_need(need));
+            }
+        }
+    }
+
+    fn runs_in_pods(&self) -> bool {
+        self.service.on_kubernetes() || self.service.spec.is_job()
+    }
+
+    fn cutover_gap(&self, migration: &MigrationWiring<'a, 'o>) -> Option<CutoverGap<'a>> {
+        let service = self.service;
+        let settings = &self.settings;
+        if migration.is_part_of_source(service) {
+            return None;
+        }
+        let early = migration.find_early_host(service, settings);
+        if let Some(gap) = early.or_else(|| migration.find_source_secret(service, settings)) {
+            return Some(gap);
+        }
+
+        match service.needs.iter().find(|need| need.reference == migration.reference) {
+            Some(need) if self.unwired_need(need).is_some() || !self.runs_in_pods() => None,
+            Some(need) => migration.find_unmapped_login(service, settings, need),
+            None => migration.find_source_need(service, settings),
+        }
+    }
+
+    fn is_migrating(&self, need: &Need) -> bool {
+        let mut migrations = self.migrations.iter();
+        migrations.any(|migration| migration.reference == need.reference)
     }
 
     fn needed_stores(&self, engine: EngineHint) -> impl Iterator<Item = (&'o String, &'o AddressedStore)> {
@@ -203,6 +272,34 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
     }
 
     fn stale_address(&self, setting: &BlueprintSetting, mention: &HostMention) -> Option<StaleAddress<'a>> {
+        // Several clusters may each take some databases of one source.
+        let migrations = self.migrations.iter();
+        let migrations = Vec::from_iter(migrations.filter(|migration| migration.is_source_host(setting, mention)));
+        let is_source = !migrations.is_empty();
+        let successor = if is_source {
+            let mut others = migrations.into_iter().filter(|it| !it.is_part_of_source(self.service));
+            &others
+                .find(|it| it.may_migrate_address(&self.settings, setting))?
+                .reference
+        } else {
+            self.find_successor(mention).filter(|_| self.runs_in_pods())?
+        };
+        Some(StaleAddress {
+            service: self.service,
+            setting: setting.name.clone(),
+            container: setting.container.clone(),
+            at: setting.at.clone(),
+            host: mention.host.clone(),
+            is_url: !setting.text.eq_ignore_ascii_case(&mention.host),
+            former: self.owners.owner_of(mention).map(str::to_owned),
+            successor: successor.clone(),
+            is_needed: self.needed.contains(successor),
+            is_source,
+        })
+    }
+
+    /// The datastore that has taken the place of the one at a host.
+    fn find_successor(&self, mention: &HostMention) -> Option<&'o String> {
         let engine = self.engine_at(mention)?;
         let former = self.owners.owner_of(mention);
         let is_removed = former.is_none() && mention.local_service(&self.blueprint.namespace).is_some();
@@ -217,17 +314,7 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
         let mut stores = self.owners.stores.iter().filter(|_| is_removed);
         let is_successor = |store: &AddressedStore| store.object.is_some() && store.engine.may_match(engine);
         let (successor, _) = needed.or_else(|| stores.find(|(_, store)| may_replace(store) && is_successor(store)))?;
-        Some(StaleAddress {
-            service: self.service,
-            setting: setting.name.clone(),
-            container: setting.container.clone(),
-            at: setting.at.clone(),
-            host: mention.host.clone(),
-            is_url: !setting.text.eq_ignore_ascii_case(&mention.host),
-            former: former.map(str::to_owned),
-            successor: successor.clone(),
-            is_needed: needed.is_some(),
-        })
+        Some(successor)
     }
 
     fn unwired_need(&self, need: &'a Need) -> Option<UnwiredNeed<'a>> {
@@ -272,7 +359,7 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
     fn may_know_cluster(&self, need: &Need) -> bool {
         let settings = &self.settings;
         let names_it = settings.hosts().any(|(_, mention)| self.leads_to(mention, need));
-        names_it || settings.has_unread_variable || !settings.unread.is_empty()
+        names_it || settings.reads_objects()
     }
 
     /// Returns `None` if the program can be expected to read an address that hagen sets.
@@ -286,16 +373,12 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
         if self.service.sets_variable(&variable) {
             return Some(UnwiredCause::Overridden(variable));
         }
-        if self
-            .settings
-            .written
-            .iter()
-            .any(|setting| setting.text.contains(&variable))
-        {
+        if self.settings.refers_to(&variable) {
             return None;
         }
 
-        let has_own_names = if self.has_foreign_image() {
+        // A client of a migration is older than the new cluster, and so than the name of this variable.
+        let has_own_names = if self.has_foreign_image() || self.is_migrating(need) {
             !is_general(&variable) || rival.is_some() || !self.settings.unread.is_empty()
         } else {
             rival.is_some_and(names_main_datastore)
@@ -341,7 +424,7 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
 
     /// Whether a setting spells out an address of the datastore or of a proxy for it, or reads one from its Secret.
     fn names_store(&self, need: &Need, store: &AddressedStore) -> bool {
-        self.settings.unread.iter().any(|name| store.has_secret(name))
+        !self.is_migrating(need) && self.settings.unread.iter().any(|name| store.has_secret(name))
             || self
                 .settings
                 .hosts()

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use crate::blueprint::cluster_spec::CnpgBlock;
-use crate::blueprint::declared_stores::DeclaredStore;
+use crate::blueprint::migration::MigrationSource;
 use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, PostgresRuntime, names, raw};
-use crate::knowledge::hosts::{HostMention, local_service};
+use crate::knowledge::hosts::{HostMention, local_service, name_stems};
 use crate::knowledge::keys::EngineHint;
 use crate::kubernetes::tree::ObjectTree;
 use crate::plan::component::Peer;
-use crate::plan::connections::connect;
+use crate::plan::connections::connect_after_cutover;
 
 /// A datastore of the blueprint.
 pub(super) struct AddressedStore {
@@ -76,15 +76,17 @@ pub(super) fn plain_need(section: &str, name: &str) -> Need {
     }
 }
 
-fn declared_engine(name: &str, store: &DeclaredStore) -> EngineHint {
-    let url = store.url.as_ref().map(|url| url.as_str());
-    let hint = EngineHint::from_name(store.engine.as_deref().or(url).unwrap_or(name));
-    // Such an entry has an engine that no hint knows, or describes the volume of an application.
-    if hint == EngineHint::Database && (store.engine.is_some() || !store.services.is_empty()) {
-        EngineHint::Other
-    } else {
-        hint
+/// The item under which the source of a migration is assessed.
+///
+/// A service without an entry in `stores` does not count, nor does an entry of `external`. Such an item may be a proxy,
+/// and would pass without any word on the data.
+pub(crate) fn source_item(blueprint: &Blueprint, source: &MigrationSource) -> Option<String> {
+    if let Some((name, store)) = blueprint.locate_source(source).store {
+        return Some(store.item(name));
     }
+    let owner = HostOwners::new(blueprint).owner_of_source(source)?;
+    let cluster = owner.strip_prefix("postgres.")?;
+    blueprint.migration_source(cluster).is_none().then_some(owner)
 }
 
 impl<'a> HostOwners<'a> {
@@ -130,7 +132,7 @@ impl<'a> HostOwners<'a> {
     fn add_store(&mut self, (section, name): (&str, &str), object: Option<String>, mut hosts: Vec<String>) {
         let need = plain_need(section, name);
         for region in &self.blueprint.regions {
-            if let Peer::Hosts(addresses) = connect(self.blueprint, region, &need).peer {
+            if let Peer::Hosts(addresses) = connect_after_cutover(self.blueprint, region, &need).peer {
                 hosts.extend(addresses);
             }
         }
@@ -146,7 +148,8 @@ impl<'a> HostOwners<'a> {
             engine: EngineHint::from_name(section),
             object,
             has_variables: true,
-            is_taken_over: cluster.is_some_and(|cluster| cluster.spec.cluster_id().is_some()),
+            is_taken_over: cluster.is_some_and(|cluster| cluster.spec.cluster_id().is_some())
+                && self.blueprint.migration_source(name).is_none(),
         };
         self.stores.insert(need.reference, store);
     }
@@ -158,14 +161,12 @@ impl<'a> HostOwners<'a> {
             if let Some(url) = url {
                 self.add_host(names::host_and_port(url).0, &item);
             }
-            // With a `url`, the name says nothing about its Services: it may be that of the Service that it replaces.
-            let parts = store.services.iter().chain(store.helpers.keys());
-            for stem in parts.map(|part| part.as_str()).chain(url.is_none().then_some(name)) {
+            for stem in store.service_stems(name) {
                 self.by_stem.insert(stem.to_owned(), item.clone());
             }
 
             let addressed = AddressedStore {
-                engine: declared_engine(name, store),
+                engine: store.engine_hint(name),
                 object: None,
                 has_variables: url.is_some(),
                 is_taken_over: false,
@@ -184,6 +185,29 @@ impl<'a> HostOwners<'a> {
         }
     }
 
+    pub(super) fn item_of_need(&self, need: &Need) -> String {
+        if need.target == NeedTarget::Service {
+            self.item_of_service(&need.name)
+        } else {
+            need.reference.clone()
+        }
+    }
+
+    /// The item that answers at the host of a source, whether or not it describes the data.
+    pub(super) fn owner_of_source(&self, source: &MigrationSource) -> Option<String> {
+        let location = self.blueprint.locate_source(source);
+        if let Some(service) = location.service {
+            return Some(self.item_of_service(&service.name));
+        }
+        if let Some((name, _)) = location.store {
+            return Some(ItemRef::Store(name).to_string());
+        }
+        let mut hosts = self.by_host.iter();
+        let (_, item) = hosts.find(|(host, _)| source.has_host(host, &self.blueprint.namespace))?;
+        // An entry of `stores` that `locate_source` has passed over is another server on the same host.
+        ItemRef::store_name(item).is_none().then(|| item.clone())
+    }
+
     pub(super) fn owner_of(&self, mention: &HostMention) -> Option<&str> {
         let service = mention.local_service(&self.blueprint.namespace);
         if let Some(item) = self.by_host.get(service.unwrap_or(&mention.host)) {
@@ -192,11 +216,7 @@ impl<'a> HostOwners<'a> {
 
         // `db-admin` belongs to `db` only if it is used as the address of a datastore.
         let service = service.filter(|_| mention.engine.is_some())?;
-        let stems = service.rmatch_indices('-').map(|(end, _)| &service[..end]);
-        let item = [service]
-            .into_iter()
-            .chain(stems)
-            .find_map(|stem| self.by_stem.get(stem));
+        let item = name_stems(service).find_map(|stem| self.by_stem.get(stem));
         item.map(String::as_str)
     }
 }

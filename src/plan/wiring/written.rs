@@ -24,13 +24,21 @@ pub(super) struct BlueprintSetting {
     pub hosts: BTreeSet<HostMention>,
 }
 
+/// A variable whose value is a key of an object.
+pub(super) struct ReferencedVariable {
+    pub name: String,
+    pub object: String,
+    pub key: String,
+    pub at: Path,
+}
+
 #[derive(Default)]
 pub(super) struct BlueprintSettings {
     pub written: Vec<BlueprintSetting>,
     /// The names of the ConfigMaps and Secrets that may hold an address.
     pub unread: BTreeSet<String>,
-    /// Whether any variable comes from a ConfigMap or a Secret, even if its name suggests no address.
-    pub has_unread_variable: bool,
+    /// The variables that come from a ConfigMap or a Secret, even if their names suggest no address.
+    pub references: Vec<ReferencedVariable>,
 }
 
 impl BlueprintSettings {
@@ -56,9 +64,13 @@ impl BlueprintSettings {
         });
     }
 
-    /// Notes a variable whose value is a key of an object.
-    fn add_reference(&mut self, variable: &str, object: &str, key: &str) {
-        self.has_unread_variable = true;
+    fn add_reference(&mut self, variable: &str, object: &str, key: &str, at: Path) {
+        self.references.push(ReferencedVariable {
+            name: variable.to_owned(),
+            object: object.to_owned(),
+            key: key.to_owned(),
+            at,
+        });
         if KeyMeaning::from_name(variable).is_address() || KeyMeaning::from_name(key).is_address() {
             self.unread.insert(object.to_owned());
         }
@@ -96,7 +108,12 @@ impl BlueprintSettings {
         }
 
         for (name, secret) in &spec.secrets {
-            self.add_reference(name.as_str(), secret.secret.as_str(), &secret.key);
+            self.add_reference(
+                name.as_str(),
+                secret.secret.as_str(),
+                &secret.key,
+                at.key("secrets").key(name.as_str()),
+            );
         }
         for volume in spec.volumes.values() {
             let objects = volume.config_map.iter().chain(&volume.secret);
@@ -135,7 +152,8 @@ impl BlueprintSettings {
                 );
             }
             for source in named_sources(&variable["valueFrom"]) {
-                self.add_reference(name, source.text("name"), source.text("key"));
+                let field = fields.source(&at.key("env").index(index));
+                self.add_reference(name, source.text("name"), source.text("key"), field);
             }
         }
         for field in ["command", "args"] {
@@ -166,6 +184,16 @@ impl BlueprintSettings {
                 .name
                 .find_hosts(&setting.text, |other| variables.get(other).map(String::as_str));
         }
+    }
+
+    /// Whether any setting comes from a ConfigMap or a Secret.
+    pub(super) fn reads_objects(&self) -> bool {
+        !self.references.is_empty() || !self.unread.is_empty()
+    }
+
+    /// Whether a text refers to a variable, as `$(MAIN_HOST)` does.
+    pub(super) fn refers_to(&self, variable: &str) -> bool {
+        self.written.iter().any(|setting| setting.text.contains(variable))
     }
 
     pub(super) fn hosts(&self) -> impl Iterator<Item = (&BlueprintSetting, &HostMention)> {

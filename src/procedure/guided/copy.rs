@@ -1,7 +1,8 @@
 //! The first phase of a restore: a copy beside production, and the decision.
 
 use super::callers::DatabaseCallers;
-use super::steps::{RestoreSteps, SCRIPT, has_fact, is_database_gone, lacks_fact, script_command};
+use super::script::SCRIPT;
+use super::steps::{RestoreSteps, has_fact, is_database_gone, lacks_fact, script_command};
 use crate::assess::Estimate;
 use crate::assess::guided::RestoreWork;
 use crate::assess::region::pod_start_time;

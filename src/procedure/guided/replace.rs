@@ -6,6 +6,7 @@ use crate::assess::Estimate;
 use crate::assess::guided::{RestoreWork, needs_standby};
 use crate::blueprint::{Postgres, names};
 use crate::procedure::call::{Expect, StepCheck};
+use crate::procedure::database::SiteDatabase;
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::restore::restores_itself;
 use crate::procedure::step::{Mark, Mode, Phase, RecoveryStep, StepAction};
@@ -13,7 +14,7 @@ use crate::procedure::step_id::StepKind;
 use crate::procedure::{gitops, waves};
 
 /// The seconds for which a step waits for pods to end or to become ready.
-const POD_LIMIT: u64 = 600;
+pub(super) const POD_LIMIT: u64 = 600;
 
 pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
     let first = steps.builder.steps.len();
@@ -200,7 +201,7 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
             "Start the services and their jobs",
         )
         .after([has_fact("opened", "the services are scaled up")])
-        .after(check_serving(steps))
+        .after(check_serving(here))
         .with_mark(Mark::Serves)
         .cause("Start each service that you have stopped yourself, and remove any pause of its autoscaler.")
         .cause(
@@ -218,12 +219,12 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
 }
 
 /// `kubectl rollout status` also succeeds for a workload of 0 pods, so this counts the pods.
-fn check_serving(steps: &RestoreSteps<'_, '_>) -> Option<StepCheck> {
-    let workloads = dependent_workloads(steps.here.blueprint, steps.here.cluster);
+pub(super) fn check_serving(here: SiteDatabase<'_>) -> Option<StepCheck> {
+    let workloads = dependent_workloads(here.blueprint, here.cluster);
     if workloads.is_empty() {
         return None;
     }
-    let list = steps.here.site.kubectl(&[
+    let list = here.site.kubectl(&[
         "get",
         "deployments,statefulsets,horizontalpodautoscalers",
         "--output=json",

@@ -1,34 +1,25 @@
 //! Builds the steps that call the restore script.
 
+use super::script::GuidedScript;
 use crate::assess::guided::{RestoreWork, work_time};
 use crate::blueprint::names;
 use crate::procedure::builder::ProcedureBuilder;
-use crate::procedure::call::{CommandCall, Expect, StepCheck};
+use crate::procedure::call::{CommandCall, StepCheck};
 use crate::procedure::database::SiteDatabase;
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::step::{RecoveryStep, StepAction};
 use crate::procedure::step_id::StepKind;
 
-/// The path in the plan.
-pub(crate) const SCRIPT: &str = "steps/restore.sh";
-/// A restore that takes longer than expected is still the fastest way back, so only a week ends it.
-const WEEK: u64 = 7 * 86_400;
-
-pub(crate) fn script_command(words: &[&str]) -> CommandCall {
-    CommandCall::new(&["bash", SCRIPT]).with_args(words).with_timeout(120)
+pub(super) fn script_command(words: &[&str]) -> CommandCall {
+    GuidedScript::Restore.command(words)
 }
 
-/// The script records a fact only after it has seen it.
 pub(super) fn has_fact(name: &str, statement: &str) -> StepCheck {
-    let description = format!("{statement}, and the command prints a value");
-    script_command(&["facts", name])
-        .into_check(Expect::PrintsSomething, description)
-        .check_once()
+    GuidedScript::Restore.has_fact(name, statement)
 }
 
 pub(super) fn lacks_fact(name: &str, statement: &str) -> StepCheck {
-    let description = format!("{statement}, and the command prints nothing");
-    script_command(&["facts", name]).into_check(Expect::Prints(String::new()), description)
+    GuidedScript::Restore.prints_nothing(&["facts", name], statement)
 }
 
 pub(super) fn is_database_gone() -> StepCheck {
@@ -49,7 +40,7 @@ impl RestoreSteps<'_, '_> {
 
     pub(super) fn scripted(&self, kind: StepKind, verb: &str, title: &str) -> RecoveryStep {
         self.step(kind, title)
-            .with_action(StepAction::Restore(script_command(&[verb]).with_timeout(WEEK)))
+            .with_action(StepAction::Script(GuidedScript::Restore.long_command(verb)))
     }
 
     /// Adds a step with the time that the assessment has for it.

@@ -13,6 +13,9 @@ use crate::diff::Masks;
 use crate::env::process::{ProcessExit, ProcessOutput};
 use crate::procedure::call::{CommandCall, Expect, POD, StepCheck};
 
+/// In characters. The journal keeps the message, and must fit into a ConfigMap.
+const MAX_SCRIPT_MESSAGE: usize = 8000;
+
 /// Runs commands in the plan's or the blueprint's directory.
 pub(crate) struct CommandExecutor {
     /// The absolute path of the plan's directory.
@@ -164,6 +167,23 @@ impl CommandExecutor {
             Ok(ran.stdout.trim().to_owned())
         } else {
             Err(anyhow!(failure_reason(&ran)))
+        }
+    }
+
+    /// Like `output`, but a failure keeps its whole message, in which a script may list several problems.
+    pub(super) fn script_output(&self, call: &CommandCall) -> anyhow::Result<String> {
+        let ran = self.run(call);
+        if ran.is_ok() {
+            return Ok(Masks::default().text(ran.stdout.trim()));
+        }
+
+        let message = Masks::default().text(ran.stderr.trim());
+        if message.is_empty() {
+            return Err(anyhow!(failure_reason(&ran)));
+        }
+        match message.char_indices().nth(MAX_SCRIPT_MESSAGE) {
+            Some((end, _)) => Err(anyhow!("{}\nFor the rest, run: {}", &message[..end], call.shell_line())),
+            None => Err(anyhow!(message)),
         }
     }
 

@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use super::executor::CheckResult;
 use super::journal_store::JournalStore;
 use crate::procedure::call::{Expect, Members};
+use crate::procedure::guided::GuidedScript;
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::site::RecoverySite;
 use crate::procedure::step::StepAction;
 use crate::procedure::step_id::{StepId, StepKind};
-use crate::recover::journal::{JournalEvent, RecoveryJournal};
+use crate::recover::journal::{JournalEvent, RecoveryJournal, SWITCHING};
 
 /// The name under which the journal keeps the UID of a cluster.
 pub(crate) fn journal_key(site: &RecoverySite) -> String {
@@ -109,9 +110,14 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
     } else {
         RecoveryStage::Alone
     };
+    let last_run = if procedure.migration.is_some() {
+        "plan that was run"
+    } else {
+        "restore or recovery"
+    };
     let stale_message = format!(
         "the plan is stale: it starts from epoch {}, but {} is at epoch {epoch}; plan again from the blueprint \
-         that is deployed, with the overlay of the last restore or recovery",
+         that is deployed, with the overlay of the last {last_run}",
         procedure.epoch, site.region
     );
 
@@ -150,6 +156,14 @@ fn check_raised_epoch(store: &JournalStore<'_>, stale_message: &str) -> CheckRes
         Ok(has_applied) => has_applied,
         Err(why) => return CheckResult::Unknown(why.to_string()),
     };
+    // The overlay of a migration would lack whatever else has raised the epoch, unless its cutover was done by hand.
+    if store.saved.procedure.migration.is_some() && !is_raised_by_this_recovery {
+        return match has_begun_cutover(store) {
+            Ok(true) => CheckResult::Yes,
+            Ok(false) => CheckResult::No(stale_message.to_owned()),
+            Err(why) => CheckResult::Unknown(why.to_string()),
+        };
+    }
     if is_raised_by_this_recovery || !awaits_restore(store) {
         return CheckResult::Yes;
     }
@@ -159,6 +173,14 @@ fn check_raised_epoch(store: &JournalStore<'_>, stale_message: &str) -> CheckRes
          the epoch yourself, with the commands of this plan, record that with `hagen recover skip` for the step {}",
         StepId::from(StepKind::RestoreBase)
     ))
+}
+
+/// Asks the record of a migration's script, because a killed run has not copied that record into the journal.
+pub(super) fn has_begun_cutover(store: &JournalStore<'_>) -> anyhow::Result<bool> {
+    let fact = store
+        .executor
+        .output(&GuidedScript::Migrate.command(&["facts", SWITCHING]))?;
+    Ok(!fact.is_empty())
 }
 
 fn read_epoch(store: &JournalStore<'_>, site: &RecoverySite) -> Result<u32, String> {

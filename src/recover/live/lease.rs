@@ -398,7 +398,7 @@ pub(crate) fn describe_runner(store: &JournalStore<'_>) -> Option<String> {
     let seen = lease["metadata"]["annotations"][SEEN].as_str().unwrap_or_default();
     let holder = active_holder(store, &lease);
     Some(holder.map_or_else(
-        || "nobody is running this recovery now".to_owned(),
+        || format!("nobody is running this {} now", store.saved.procedure.noun()),
         |who| format!("run by {who}\n{seen}"),
     ))
 }

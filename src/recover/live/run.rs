@@ -14,12 +14,13 @@ use super::stepper::{Halt, Stepper};
 use super::watcher::{active_fences, keep_fenced};
 use crate::procedure::step::{Mode, Phase, RecoveryStep};
 use crate::procedure::step_id::{StepId, StepKind};
-use crate::recover::journal::JournalEvent;
+use crate::recover::journal::{JournalEntry, JournalEvent};
 use crate::recover::report::RecoveryReport;
 use crate::recover::saved::{PLAN, SavedPlan};
+use crate::write::digest;
 
 /// The time between two heartbeats, and between two polls of the lost region.
-const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
+pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
 /// With `--wait`: the time between two passes over the steps.
 const PASS_INTERVAL: Duration = Duration::from_secs(30);
 /// With `--wait`: how long a failed non-blocking or strict step waits for its next try, unless it is approved or
@@ -61,7 +62,9 @@ pub(crate) fn run(
         shared: Mutex::default(),
     };
     let result = check_and_lock(&stepper, options).and_then(|()| {
-        let result = start_attempt(&stepper, options).and_then(|()| run_with_watchers(&stepper, options));
+        let result = start_attempt(&stepper, options)
+            .and_then(|()| bind_migration_scope(&stepper, options))
+            .and_then(|()| run_with_watchers(&stepper, options));
         if let Err(why) = store.sync() {
             print(&format!("The journal is on this computer only: {why}"));
         }
@@ -112,8 +115,8 @@ fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Res
     if !journal.has_event("", JournalEvent::Started) {
         return Ok(store.log("", JournalEvent::Started, if options.is_drill { "drill" } else { "" })?);
     }
-    if store.saved.procedure.intent.restore.is_some() {
-        // A drill leaves the epoch as it is, so the next restore to the same target has the same id.
+    if store.saved.procedure.intent.is_guided() {
+        // A drill leaves the epoch as it is, so the next migration, or restore to the same target, has the same id.
         if journal.has_event("", JournalEvent::Finished) && !journal.is_final(store.saved) {
             store.log("", JournalEvent::Aborted, "the drill is finished")?;
             return Ok(store.log("", JournalEvent::Started, if options.is_drill { "drill" } else { "" })?);
@@ -124,27 +127,64 @@ fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Res
             .steps
             .iter()
             .filter(|step| step.mode == Mode::Incident);
-        if options.is_drill && !journal.is_drill() && !real.any(|step| journal.has_event(&step.id, JournalEvent::Acts))
+        if options.is_drill
+            && !journal.is_drill()
+            && !journal.has_stopped_clients()
+            && !real.any(|step| journal.has_event(&step.id, JournalEvent::Acts))
         {
             return Ok(store.log("", JournalEvent::Started, "drill")?);
         }
     }
     let why = match (journal.is_drill(), options.is_drill) {
-        (true, false) => "this recovery began as a drill; pass --drill to continue",
-        (false, true) => "this recovery did not begin as a drill; leave out --drill to continue",
+        (true, false) => "began as a drill; pass --drill to continue",
+        (false, true) => "did not begin as a drill; leave out --drill to continue",
         _ => return Ok(()),
     };
     Err(Halt::Refused(format!(
-        "{why}. To start over, use `hagen recover abort`"
+        "this {} {why}. To start over, use `hagen recover abort`",
+        store.saved.procedure.noun()
     )))
+}
+
+/// Planning again keeps the finished steps. But a rehearsal and its approval say nothing about other databases or
+/// other clients, so a migration whose scope has changed starts over.
+fn bind_migration_scope(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<(), Halt> {
+    const SCOPE: &str = "scope";
+    let store = stepper.store;
+    let Some(scope) = &store.saved.procedure.migration else {
+        return Ok(());
+    };
+    let planned = digest(serde_json::json!(scope).to_string().as_bytes());
+    let journal = store.read_journal();
+
+    if let Some(begun) = journal.latest_value(SCOPE) {
+        if *begun == planned || journal.is_final(store.saved) {
+            return Ok(());
+        }
+        if journal.has_stopped_clients() {
+            return Err(Halt::Refused(
+                "migrateFrom or the clients have changed since the outage began; undo that change and plan again, \
+                 then continue or abort"
+                    .to_owned(),
+            ));
+        }
+        (stepper.print)("migrateFrom or the clients have changed, so the migration starts over.");
+        store.log("", JournalEvent::Aborted, "the scope has changed")?;
+        start_attempt(stepper, options)?;
+    }
+    Ok(store.write(&JournalEntry {
+        values: [(SCOPE.to_owned(), planned)].into(),
+        ..store.new_entry("", JournalEvent::Noted, "")
+    })?)
 }
 
 fn run_with_watchers(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<RecoveryOutcome, Halt> {
     if stepper.store.read_journal().has_event("", JournalEvent::Finished) {
-        (stepper.print)(
-            "The journal shows that this recovery is finished. To start another one, plan into a new directory from \
+        (stepper.print)(&format!(
+            "The journal shows that this {} is finished. To start another one, plan into a new directory from \
              the blueprint that is deployed.",
-        );
+            stepper.store.saved.procedure.noun()
+        ));
         return Ok(RecoveryOutcome::Done);
     }
     let mut outcome = Ok(RecoveryOutcome::Open);

@@ -84,7 +84,7 @@ pub(crate) fn build_overlays(loaded: &Loaded, intent: &Intent) -> Result<Overlay
 }
 
 fn list_stages(blueprint: &Blueprint, intent: &Intent) -> Vec<RecoveryStage> {
-    if intent.restore.is_some() {
+    if intent.is_guided() {
         return vec![RecoveryStage::Settled];
     }
     if intent.lost.is_none() {
@@ -137,7 +137,7 @@ fn stage_environment(
     notes: &mut Notes,
 ) -> Result<Value, String> {
     // Every environment has its own data.
-    if intent.restore.is_some() {
+    if intent.is_guided() {
         return Ok(plain::json(&view.document.root));
     }
     let name = view.environment.as_deref().unwrap_or_default();
@@ -181,7 +181,7 @@ fn stage_environment(
 /// The fields of a blueprint in a stage.
 ///
 /// Every stage starts from the blueprint before the recovery, not from the previous stage, and first raises the epoch.
-/// The restore of one database then changes only that database. Any other recovery promotes the target region, marks
+/// A restore or a migration then changes only its database. Any other recovery promotes the target region, marks
 /// the lost region as lost or replaces it, and moves the datastores of `stores`. The promotion must come first: a new
 /// region copies the entry of the lost region, and would otherwise become a second primary region.
 fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mut Notes) -> Result<Value, String> {
@@ -212,6 +212,11 @@ fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mu
         notes,
     };
     edit.fields["metadata"]["epoch"] = stage.epoch(blueprint.spec.metadata.epoch).into();
+    if let Some(cluster) = &intent.migrate {
+        edit.remove(&format!("postgres.{cluster}.migrateFrom"));
+        return Ok(edit.fields);
+    }
+
     // An earlier recovery may have left restore fields, which name the archive that it restored from.
     stores::remove_restore_fields(&mut edit);
 
@@ -280,6 +285,9 @@ fn change_primary_region(edit: &mut StageEditor<'_>, intent: &Intent, target: &R
 fn overlay_title(intent: &Intent, stage: RecoveryStage) -> String {
     if let Some(target) = &intent.restore {
         return format!("PostgreSQL {} was restored to {}.", target.cluster, target.moment());
+    }
+    if let Some(cluster) = &intent.migrate {
+        return format!("The data was migrated to PostgreSQL {cluster}.");
     }
     let lost = intent.lost.as_deref().unwrap_or_default();
     let to = intent.to.as_deref().unwrap_or_default();

@@ -95,6 +95,7 @@ fn loss_intent(blueprint: &Blueprint, lost: &str, new: &str) -> Intent {
             balancer: None,
         }),
         restore: None,
+        migrate: None,
     }
 }
 
@@ -104,6 +105,7 @@ fn planned_intent(to: &str) -> Intent {
         to: Some(to.into()),
         new: None,
         restore: None,
+        migrate: None,
     }
 }
 

@@ -11,6 +11,7 @@ mod monitors;
 mod objects;
 mod pages;
 mod patches;
+mod source;
 mod verify;
 
 use super::kubernetes::common::{self, ObjectIdentity, ObjectLabels};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::{CnpgSite, archive, cluster, monitors};
+use super::{CnpgSite, archive, cluster, monitors, source};
 use crate::blueprint::cloudnative::{self, CLUSTER_LABEL, POOL_LABEL, ROLE_LABEL};
 use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw;
@@ -34,6 +34,7 @@ struct CnpgObjectsContext {
     /// The ConfigMap with the metric queries that the operator lacks.
     queries: Option<monitors::Queries>,
     policies: Vec<CnpgNetworkPolicy>,
+    source_policies: Vec<source::SourcePolicy>,
 }
 
 #[derive(Serialize)]
@@ -93,6 +94,7 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         monitor: monitors::build_monitor(site),
         queries: monitors::build_queries(site),
         policies,
+        source_policies: source::build_policies(site),
         labels,
     };
     let path = format!("{}/kubernetes/{}.yaml", site.region.name, cluster.file_stem());
@@ -100,6 +102,7 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         site.file(path, ArtifactKind::Kubernetes, "cloudnative-pg/objects.yaml.tera"),
         &context,
     );
+    source::annotate_cluster(site, jobs);
     super::patches::patch_cluster(site, jobs);
 }
 

@@ -10,6 +10,7 @@ use crate::blueprint::Region;
 use crate::blueprint::cloudnative::CLUSTER_LABEL;
 use crate::blueprint::raw::Replication;
 use crate::plan::address::shell_word;
+use crate::plan::migration::MigrationNotice;
 use crate::plan::platform;
 use crate::render::kubernetes::common::ObjectLabels;
 use crate::render::runbooks::RunbookStore;
@@ -43,6 +44,7 @@ struct CnpgPage<'a> {
     login: String,
     backup: Option<CnpgBackupSection>,
     others: Vec<CnpgPeerRegion<'a>>,
+    migration: Option<MigrationNotice>,
 }
 
 #[derive(Serialize)]
@@ -199,6 +201,7 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
                 }),
             }),
         others: others.map(other).collect(),
+        migration: MigrationNotice::new(blueprint, cluster),
     }
 }
 

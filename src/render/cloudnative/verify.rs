@@ -173,6 +173,12 @@ fn script_context<'a>(site: &CnpgSite<'a>, backup: &raw::PostgresBackup) -> Test
         .spec
         .prometheus()
         .and_then(|monitoring| monitoring.exporters.pushgateway.as_ref());
+
+    let mut drill = Drill::new(cluster);
+    // Until the cutover, the tables that the checks read are only on the source.
+    if blueprint.migration_source(&cluster.name).is_some() {
+        drill.remove_checks();
+    }
     TestRestoreScript {
         namespace: &blueprint.namespace,
         source: cluster.object(),
@@ -186,6 +192,6 @@ fn script_context<'a>(site: &CnpgSite<'a>, backup: &raw::PostgresBackup) -> Test
         constant: format!("restore/postgres.{}", cluster.name),
         push: gateway.map(|gateway| names::push_url(gateway, "postgres-backup", &blueprint.namespace, &cluster.name)),
         metric_restore: names::METRIC_RESTORE,
-        drill: Drill::new(cluster),
+        drill,
     }
 }

@@ -8,6 +8,7 @@ use super::secrets::{self, SecretKeyRow};
 use super::steps::{self, KubernetesSteps, PromotionSteps};
 use crate::blueprint::raw;
 use crate::path;
+use crate::plan::migration::MigrationNotice;
 use crate::plan::outside_programs::used_programs;
 use crate::plan::versions::{OutsideProgram, SupportedVersions};
 use crate::plan::{Plan, RegionPlan};
@@ -35,6 +36,7 @@ struct RootReadme<'a> {
     without_patroni: bool,
     /// The Clusters that may run before the first apply.
     existing_clusters: Vec<String>,
+    migrations: Vec<MigrationNotice>,
     /// Whether another region replays the WAL of a rendered cluster.
     standby_regions: bool,
     promotions: Vec<PromotionSteps>,
@@ -123,6 +125,10 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
             .cnpg_clusters()
             .filter(|cluster| blueprint.merged_cluster(cluster).is_existing())
             .map(|cluster| cluster.object())
+            .collect(),
+        migrations: blueprint
+            .cnpg_clusters()
+            .filter_map(|cluster| MigrationNotice::new(blueprint, cluster))
             .collect(),
         machines: any("global/machines/"),
         dns: any("global/dns/"),

@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::common::{self, ObjectIdentity, ObjectLabels, drop_empty};
 use super::connections::ConnectionSettings;
+use super::variables::referenced_names;
 use super::{connections, workload};
 use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::cron;
@@ -215,6 +216,7 @@ impl AdoptedWorkload<'_> {
         prepend_items(&mut pod, "containers", vec![container]);
         for list in CONTAINER_LISTS {
             for container in pod.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
+                self.settings.fill_container(service, container);
                 if let Some(Value::String(image)) = container.get_mut("image") {
                     *image = self.blueprint.image_in(self.region, image);
                 }
@@ -298,11 +300,20 @@ impl AdoptedWorkload<'_> {
             .iter()
             .filter(|(name, _)| !is_computed(name) && !settings.secrets.contains_key(*name));
         let mut all: Vec<Value> = list_items(&self.rest.container.0, "env")
+            .filter(|entry| !self.service.fills_variable(entry))
             .chain(data.map(plain))
             .chain(workload::env_vars(settings))
             .collect();
+        // Kubernetes expands only earlier variables, so a dependency's password precedes the text that contains it.
+        let is_ordered = |name: &str| self.rest.order.iter().any(|known| known == name);
+        let mut order: Vec<&str> = (settings.computed.iter())
+            .filter(|(name, _)| is_ordered(name) && !own.contains_key(name.as_str()))
+            .flat_map(|(_, value)| referenced_names(value))
+            .filter(|name| !is_ordered(name))
+            .collect();
+        order.extend(self.rest.order.iter().map(String::as_str));
         // A name may occur twice; each occurrence takes the name's next position.
-        let mut places: Vec<Option<&str>> = self.rest.order.iter().map(|name| Some(name.as_str())).collect();
+        let mut places: Vec<Option<&str>> = order.into_iter().map(Some).collect();
         all.sort_by_cached_key(|variable| {
             let name = variable["name"].as_str().unwrap_or_default();
             let place = places.iter().position(|known| *known == Some(name));

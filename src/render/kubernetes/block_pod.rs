@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::common::{self, drop_empty};
+use super::connections::build_settings;
 use super::variables::referenced_names;
 use crate::blueprint::block::layers::{MergedBlock, merge_value};
 use crate::blueprint::block::{KeptPart, PROBES};
 use crate::blueprint::pod_fields::{CONTAINER_LISTS, PodFields};
 use crate::blueprint::{Blueprint, Region, Service, raw};
 use crate::kubernetes::tree::array_or_empty;
+use crate::plan::connections::ServiceClient;
 
 /// A service with a block, in one region.
 #[derive(Clone, Copy)]
@@ -38,6 +40,12 @@ impl<'a> PodMerge<'a> {
         })
     }
 
+    pub(super) fn client(self) -> ServiceClient<'a> {
+        // Nothing runs in a reserve, which will get the connections of the primary region.
+        let region = self.blueprint.region(&self.region.name);
+        ServiceClient::new(self.blueprint, region.unwrap_or(self.blueprint.primary()), self.service)
+    }
+
     /// `main` is the position of the service's own container, which must exist.
     pub(crate) fn merge_template(self, template: &mut Value, main: usize) {
         self.remove_kept_defaults(&mut template["spec"], main);
@@ -55,6 +63,7 @@ impl<'a> PodMerge<'a> {
                     whole["lifecycle"] = drain.map(|hook| json!({"preStop": hook})).into();
                 }
                 merge_container(&mut whole, added);
+                self.fill_variables(&mut whole);
                 if let Some(image) = added["image"].as_str() {
                     whole["image"] = self.blueprint.image_in(self.region, image).into();
                 }
@@ -63,6 +72,13 @@ impl<'a> PodMerge<'a> {
         }
         merge_value(template, &json!({"metadata": self.fields.pod_metadata.0, "spec": pod}));
         drop_empty(&mut template["spec"]);
+    }
+
+    fn fill_variables(self, container: &mut Value) {
+        let entries = array_or_empty(&container["env"]);
+        if entries.iter().any(|entry| self.service.fills_variable(entry)) {
+            build_settings(self.blueprint, self.region, &self.client()).fill_container(self.service, container);
+        }
     }
 
     fn remove_kept_defaults(self, pod: &mut Value, main: usize) {
@@ -120,6 +136,9 @@ impl<'a> PodMerge<'a> {
             }
         }
         let mut written = Value::Object(self.fields.container.0.clone());
+        if let Some(Value::Array(entries)) = written.get_mut("env") {
+            entries.retain(|entry| !self.service.fills_variable(entry));
+        }
         // The default startup probe asks what liveness asks, so it needs the same scheme and headers.
         if let Some(liveness) = written.get("livenessProbe")
             && let Some(startup) = container.get_mut("startupProbe")

@@ -39,7 +39,14 @@ pub(super) fn add_variables(
     for (variable, pieces) in client.composed_variables() {
         let has_secret = pieces.iter().any(|piece| matches!(piece, EnvFragment::Secret(..)));
         let Some((_, name)) = target.as_ref().filter(|_| has_stored_secret(blueprint, &pieces)) else {
-            texts.insert(variable.to_owned(), kubelet_template(&pieces, has_secret));
+            // `postgres.db` sets `DB_PASSWORD` itself, and a server-side apply refuses a second entry of that name.
+            if let Some((holder, secret)) = sole_secret(&pieces)
+                && (holder == variable || client.service.replaces_variables())
+            {
+                secrets.insert(variable.to_owned(), secret.clone());
+            } else {
+                texts.insert(variable.to_owned(), kubelet_template(&pieces, has_secret));
+            }
             continue;
         };
         // A new text gets a new key. So new pods wait for the operator, and none starts with a former address.
@@ -72,6 +79,19 @@ pub(super) fn add_variables(
         templates,
         data: read.into_iter().map(entry).collect(),
     })
+}
+
+/// The variable and the key of the password, if the text has nothing else.
+fn sole_secret(pieces: &[EnvFragment]) -> Option<(&str, &raw::SecretRef)> {
+    let [
+        EnvFragment::Text(before),
+        EnvFragment::Secret(variable, secret),
+        EnvFragment::Text(after),
+    ] = pieces
+    else {
+        return None;
+    };
+    (before.is_empty() && after.is_empty()).then_some((variable.as_str(), secret))
 }
 
 fn kubelet_template(pieces: &[EnvFragment], has_secret: bool) -> String {

@@ -7,8 +7,10 @@ use serde_json::{Value, json};
 use super::common::ObjectLabels;
 use super::composed::{self, ComposedSecret};
 use super::variables;
+use crate::blueprint::block::KeptPart;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Need, NeedTarget, Region, Service, names, raw};
+use crate::kubernetes::tree::str_or_empty;
 use crate::plan::connections::ServiceClient;
 use crate::plan::connections::composed::CERTIFICATES;
 use crate::plan::urls::Url;
@@ -109,7 +111,80 @@ pub(super) fn build_settings(blueprint: &Blueprint, region: &Region, client: &Se
         }
     }
     settings.computed = variables::merge_variables(&mut settings.data, &written, &defined);
+    if keeps_config_map(client.service, region, &settings.data) {
+        settings.move_into_container();
+    }
     settings
+}
+
+/// Charts often name a ConfigMap after its workload, as hagen does.
+fn keeps_config_map(service: &Service, region: &Region, data: &ObjectLabels) -> bool {
+    let Some(fields) = service.block_fields(Some(region)) else {
+        return false;
+    };
+    let has_rival = || !fields.rival_config_maps(|key| data.contains_key(key)).is_empty();
+    service.replaces_variables() || (service.keeps(KeptPart::Variables) && has_rival())
+}
+
+impl ConnectionSettings {
+    /// Gives an init container or a sidecar the variables that it asks for by name.
+    pub(super) fn fill_container(&self, service: &Service, container: &mut Value) {
+        let Some(Value::Array(entries)) = container.get_mut("env") else {
+            return;
+        };
+        for entry in std::mem::take(entries) {
+            if !service.fills_variable(&entry) {
+                entries.push(entry);
+                continue;
+            }
+            let Some(filled) = self.container_entry(str_or_empty(&entry["name"])) else {
+                continue;
+            };
+            // Kubernetes expands only earlier variables, so the password precedes the text that contains it.
+            let mut names = variables::referenced_names(str_or_empty(&filled["value"]));
+            names.push(str_or_empty(&entry["name"]));
+            for name in names {
+                if entries.iter().all(|earlier| earlier["name"] != name) {
+                    entries.extend(self.container_entry(name));
+                }
+            }
+        }
+    }
+
+    fn container_entry(&self, name: &str) -> Option<Value> {
+        if let Some(secret) = self.secrets.get(name) {
+            return Some(secret_entry(name, secret));
+        }
+        let value = match self.computed.iter().find(|(other, _)| other == name) {
+            Some((_, value)) => value.clone(),
+            None => self.data.get(name)?.replace('$', "$$"),
+        };
+        Some(json!({"name": name, "value": value}))
+    }
+
+    /// Leaves nothing for a ConfigMap. The plain variables come first, because the computed ones may refer to them.
+    fn move_into_container(&mut self) {
+        let mut plain = Vec::new();
+        for (name, value) in std::mem::take(&mut self.data) {
+            // Kubernetes expands the values of a container, but not those of a ConfigMap.
+            let value = value.replace('$', "$$");
+            if let Some((_, extended)) = self.computed.iter_mut().find(|(other, _)| *other == name) {
+                *extended = extended.replace(&format!("$({name})"), &value);
+            } else if !self.secrets.contains_key(&name) {
+                plain.push((name, value));
+            }
+        }
+        self.computed.splice(..0, plain);
+        self.notes.clear();
+    }
+}
+
+/// The entry of a container's `env` that reads a key of a Secret.
+pub(super) fn secret_entry(name: &str, secret: &raw::SecretRef) -> Value {
+    json!({
+        "name": name,
+        "valueFrom": {"secretKeyRef": {"name": secret.secret.as_str(), "key": &secret.key}}
+    })
 }
 
 /// If the mesh retries, the service's client must not, or the retries multiply (R-RT-05).

@@ -86,7 +86,7 @@ fn cnpg_cluster<'a>(blueprint: &'a Blueprint, object: &str) -> Option<&'a Postgr
 }
 
 /// The other end of a connection, as a NetworkPolicy names it.
-pub(super) fn policy_peers(blueprint: &Blueprint, peer: &Peer) -> Vec<Value> {
+pub(crate) fn policy_peers(blueprint: &Blueprint, peer: &Peer) -> Vec<Value> {
     let pods = |identity| vec![common::pod_peer(&common::pod_selector(blueprint, identity))];
     match peer {
         Peer::Nobody => Vec::new(),

@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::block_pod::PodMerge;
 use super::common::{self, ObjectIdentity, ObjectLabels, pre_stop};
-use super::connections::{ConnectionSettings, build_settings};
+use super::connections::{ConnectionSettings, build_settings, secret_entry};
 use super::{mesh, mounts};
 use crate::blueprint::block::{KeptPart, PROBES};
 use crate::blueprint::service::{LIVENESS, PROBE_TIMEOUT, ProbeDefault, READINESS, STARTUP};
@@ -176,20 +176,14 @@ pub(crate) struct DerivedPod {
 }
 
 impl DerivedPod {
-    pub(crate) fn new(
-        PodMerge {
+    pub(crate) fn new(merge: PodMerge<'_>) -> Self {
+        let PodMerge {
             blueprint,
             region,
             service,
             ..
-        }: PodMerge<'_>,
-    ) -> Self {
-        // Nothing runs in a reserve, which will get the connections of the primary region.
-        let client = ServiceClient::new(
-            blueprint,
-            blueprint.region(&region.name).unwrap_or(blueprint.primary()),
-            service,
-        );
+        } = merge;
+        let client = merge.client();
         let settings = build_settings(blueprint, region, &client);
         let context = deployment_context(blueprint, region, &client, &settings);
         let mut template = context.job_pod(&service.name);
@@ -324,17 +318,16 @@ fn config_checksum<'a>(settings: impl IntoIterator<Item = (&'a String, &'a Strin
 
 /// The container's `env`: variables from Secrets, then those that may reference them.
 pub(super) fn env_vars(settings: &ConnectionSettings) -> Vec<Value> {
-    let from_secret = |(name, secret): (&String, &raw::SecretRef)| {
-        json!({
-            "name": name,
-            "valueFrom": {"secretKeyRef": {"name": secret.secret.as_str(), "key": &secret.key}}
-        })
-    };
     let computed = settings
         .computed
         .iter()
         .map(|(name, value)| json!({"name": name, "value": value}));
-    settings.secrets.iter().map(from_secret).chain(computed).collect()
+    settings
+        .secrets
+        .iter()
+        .map(|(name, secret)| secret_entry(name, secret))
+        .chain(computed)
+        .collect()
 }
 
 /// The handler of a probe. `own` is the name or number of the service's port.

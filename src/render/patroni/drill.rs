@@ -42,4 +42,8 @@ impl Drill {
             metric_duration: names::METRIC_DRILL_DURATION,
         }
     }
+
+    pub(crate) fn remove_checks(&mut self) {
+        self.checks.clear();
+    }
 }

@@ -16,6 +16,7 @@ pub(crate) mod warnings;
 pub(crate) mod what_if;
 pub(crate) mod words;
 
+mod migrations;
 mod missing;
 mod reasons;
 mod references;

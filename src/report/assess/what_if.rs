@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::blocks::ReportBlock;
+use super::migrations::describe_migration;
 use super::references::describe_uncalled_stores;
 use super::state::{detail_blocks, format_factor, join_truncated, outcome_label, with_region};
 use crate::assess::requirement::RequirementStatus;
@@ -86,6 +87,7 @@ pub(crate) fn what_if_blocks(answer: &WhatIf, assessment: &Assessment, is_verbos
         .cloned()
         .chain(describe_uncalled_stores(assessment));
     let unread = Vec::from_iter(gaps.map(|part| format!("Not checked: {part}")));
+    let migrations = Vec::from_iter(assessment.pending_migrations.iter().map(describe_migration));
     let items = item_answers(answer);
     let line = |item: &ItemAnswer<'_>| {
         let state = match item.outcome() {
@@ -102,7 +104,7 @@ pub(crate) fn what_if_blocks(answer: &WhatIf, assessment: &Assessment, is_verbos
     };
     let mut blocks = vec![
         ReportBlock::Text(verdict_text(answer, &items)),
-        ReportBlock::List([describe_reasons(&items), unread].concat()),
+        ReportBlock::List([describe_reasons(&items), migrations, unread].concat()),
         ReportBlock::table(&["item", "state", "outage", "data loss"], items.iter().map(line)),
         ReportBlock::List(describe_caveats(answer)),
     ];

@@ -7,8 +7,12 @@
 //! - It is adopted, or keeps its `variables`.
 //! - It has `security.profile: image`, as third-party images do.
 //! - A general variable, such as `DB_HOST` or `DATABASE_URL`, names another datastore.
+//! - The datastore has `migrateFrom`, so the service is older than that variable.
 //! - It overrides hagen's variable.
 //! - The blueprint has no address for the datastore, and the rendered Terraform does not create it.
+//!
+//! With `migrateFrom`, the rule also finds a service that takes the host from the dependency, but not a password, user,
+//! database or port that the cutover changes.
 //!
 //! hagen does not read your ConfigMaps and Secrets here. It assumes that they hold the address of a datastore that it does not run,
 //! or of a CloudNativePG Cluster that it has taken over.
@@ -28,14 +32,19 @@
 //! ```
 //!
 //! # Fix
-//! Copy the existing data first. Then set the variable that the image reads, and do the same for its login:
+//! Set the variable that the image reads, and do the same for its login:
 //! `env: {DB_HOST: {from: postgres.main, text: "{host}"}}`. For a whole URL, set `env: DATABASE_URL` in the dependency.
 //! If the image does read `MAIN_HOST`, set that name in the same way.
+//!
+//! If the data is still in another PostgreSQL, set `migrateFrom` in the same change, and then run `hagen recover plan
+//! --migrate`. For any datastore other than CloudNativePG, copy the data yourself before you change the variable.
 //!
 //! # Source
 //! Kubernetes, "Define Environment Variables for a Container".
 
-use crate::plan::wiring::{UnwiredCause, UnwiredNeed, address_placeholder, find_wiring_gaps};
+use crate::plan::wiring::{
+    CutoverCause, CutoverGap, UnwiredCause, UnwiredNeed, address_placeholder, describe_move, find_wiring_gaps,
+};
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -49,7 +58,9 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_unwired_needs(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for gap in find_wiring_gaps(blueprint).unwired {
+    let gaps = find_wiring_gaps(blueprint);
+    findings.extend(gaps.cutover.iter().filter_map(unmapped_login));
+    for gap in gaps.unwired {
         let label = match &gap.cause {
             UnwiredCause::NoVariables => "sets no variable in an imported workload".to_owned(),
             UnwiredCause::OwnNames(name) => format!("sets `{name}`, but nothing shows that the image reads it"),
@@ -70,6 +81,28 @@ fn find_unwired_needs(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
+fn unmapped_login(gap: &CutoverGap<'_>) -> Option<Diagnostic> {
+    let CutoverCause::Login(parts) = &gap.cause else {
+        return None;
+    };
+    let cluster = &gap.cluster;
+    let entry = |part: &&str| {
+        format!(
+            "YOUR_{}: {{from: {cluster}, text: \"{{{part}}}\"}}",
+            part.to_uppercase()
+        )
+    };
+    let entries = Vec::from_iter(parts.iter().map(entry)).join(", ");
+    let finding = RULE
+        .finding(Place::Key(gap.at.clone()), gap.describe())
+        .label("`migrateFrom` and the new cluster have different values")
+        .because("the source's values work until the cutover of `--migrate`, and then the service cannot log in")
+        .fix(format!(
+            "replace each variable that has the source's value: `env: {{{entries}}}`"
+        ));
+    Some(finding)
+}
+
 fn with_wiring_advice(blueprint: &Blueprint, gap: UnwiredNeed<'_>, mut finding: Diagnostic) -> Diagnostic {
     let store = &gap.need.reference;
     let mut reason = format!("the backups and verdicts of `{store}` do not cover data that is written elsewhere");
@@ -86,8 +119,11 @@ fn with_wiring_advice(blueprint: &Blueprint, gap: UnwiredNeed<'_>, mut finding: 
     }
 
     let placeholder = address_placeholder(blueprint, store);
-    finding.because(reason).fix(format!(
-        "copy any existing data to `{store}`, and then give the service the variable that its image reads: \
-         `env: {{YOUR_VARIABLE: {{from: {store}, text: \"{placeholder}\"}}}}`; do the same for the login{alternative}"
-    ))
+    let edit = format!(
+        "give the service the variable that its image reads: \
+         `env: {{YOUR_VARIABLE: {{from: {store}, text: \"{placeholder}\"}}}}`; do the same for the login"
+    );
+    finding
+        .because(reason)
+        .fix(describe_move(blueprint, store, &edit) + &alternative)
 }

@@ -250,6 +250,15 @@ cnpg:
       storage: {size: 100Gi, class: fast}
       resources: {cpu: "1", memory: 4Gi}
       pool: {size: 10}
+migrating:
+  extends: cnpg+client
+  postgres:
+    main:
+      version: 17
+      migrateFrom:
+        host: old-db
+        password: {secret: old-db, key: password}
+        admin: {user: postgres, password: {secret: old-db, key: postgres-password}}
 node-pool:
   extends: cnpg
   postgres:

@@ -14,6 +14,10 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
             super::target::parse_target(blueprint, store, at)?,
         ));
     }
+    if let Some(store) = &args.migrate {
+        let cluster = super::target::find_new_cluster(blueprint, store.trim())?;
+        return Ok(Intent::for_migration(blueprint, &cluster.name));
+    }
     if blueprint.is_run_by_providers()
         && let Some(intent) = intent_at_providers(args, blueprint)?
     {
@@ -50,6 +54,13 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
             );
         }
         (None, Some(to)) => {
+            if let Some((cluster, _)) = blueprint.migrations().next() {
+                let name = &cluster.name;
+                return refuse(
+                    format!("postgres.{name} still has `migrateFrom`, so a move would leave its data behind"),
+                    &format!("first finish `--migrate postgres.{name}`, and then add {to} to its `crossRegion.to`"),
+                );
+            }
             let mut rendered = blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted());
             if let Some(cluster) =
                 rendered.find(|cluster| blueprint.region(to).and_then(|to| cluster.role(to)).is_none())
@@ -118,6 +129,7 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
         to,
         new,
         restore: None,
+        migrate: None,
     })
 }
 
@@ -151,6 +163,7 @@ fn intent_at_providers(args: &Plan, blueprint: &Blueprint) -> Result<Option<Inte
         to: None,
         new: Some(NewRegion::from_name(blueprint, reserve)),
         restore: None,
+        migrate: None,
     }))
 }
 

@@ -23,6 +23,7 @@ use crate::recover::live::approval::{AnswerRefusal, prepare_answer};
 use crate::recover::live::journal_store::JournalStore;
 use crate::recover::live::run::{self, RecoveryOutcome, RecoveryRunOptions};
 use crate::recover::live::{identity, lease};
+use crate::recover::report::RecoveryReport;
 use crate::recover::saved::SavedPlan;
 use crate::report::sanitize_message;
 
@@ -52,6 +53,10 @@ fn refusal_reason(args: &Run, root: &Path, saved: &SavedPlan) -> Option<String> 
         return Some(why);
     }
     if let Some(why) = stale::changed_source(root, saved).filter(|_| !args.keep_plan) {
+        // After the cutover, the user removes `migrateFrom`. No migration can be planned from that blueprint.
+        if saved.procedure.migration.is_some() && directory::read_journal(root, saved, None).is_final(saved) {
+            return None;
+        }
         return Some(format!("{why}, or pass --keep-plan"));
     }
     let is_forbidden = args.drill && !saved.allows_drills;
@@ -80,14 +85,17 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
         let saved = directory::read_plan(&args.directory)?;
         let steps: Vec<&RecoveryStep> = saved.procedure.steps_of(args.drill).collect();
         args.until.iter().try_for_each(|id| find_step(&steps, id).map(drop))?;
-        let is_restore = |phase| matches!(phase, Phase::Copy | Phase::Stop | Phase::Replace);
+        let is_guided = |phase| matches!(phase, Phase::Copy | Phase::Stop | Phase::Replace);
         if let Some(phase) = args
             .phase
-            .filter(|phase| is_restore(*phase) != saved.procedure.intent.restore.is_some())
+            .filter(|phase| is_guided(*phase) != saved.procedure.intent.is_guided())
         {
-            return Err(Failure::new(format!("this plan has no phase `{}`", phase.name())).hint(
-                "a restore has the phases copy, stop and replace; other plans have failover, rebuild and traffic",
-            ));
+            let hint = if saved.procedure.migration.is_some() {
+                "a migration has the phases copy, stop and replace"
+            } else {
+                "a restore has the phases copy, stop and replace; other plans have failover, rebuild and traffic"
+            };
+            return Err(Failure::new(format!("this plan has no phase `{}`", phase.name())).hint(hint));
         }
         if args.apply == Some(Apply::Git) && saved.procedure.gitops.is_none() {
             return Err(
@@ -138,6 +146,10 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
                 return Ok(ExitStatus::Ok);
             }
             RecoveryOutcome::Done => {
+                if let Some(facts) = RecoveryReport::new(&saved.procedure, &store.read_journal()).migration {
+                    print(&facts.summary().join("\n"));
+                    facts.rollback_sql.iter().for_each(|line| print(&format!("  {line}")));
+                }
                 print(&format!(
                     "Done. To see how long it took, run: hagen recover report {}",
                     shell_word(&named)
@@ -194,6 +206,10 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
             "accept",
             "This closes the database to all clients and discards those writes.",
         ),
+        Some(StepKind::DecideMigrate) => (
+            "accept",
+            "This stops the clients until the data is copied and verified.",
+        ),
         _ => ("overrule this check", "What follows cannot be undone."),
     };
     answer
@@ -228,7 +244,7 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
     Ok(ExitStatus::Ok)
 }
 
-/// Ends the attempt. It changes nothing but the journal.
+/// Ends the attempt. Except in a migration, it changes nothing but the journal.
 pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus, Failure> {
     let saved = directory::read_plan(directory)?;
     let store = JournalStore::new(&saved, &paths::normalize(directory));
@@ -237,11 +253,19 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
     let guard = Os
         .lock(&lock)
         .map_err(|error| Failure::from_io("lock", &lock, &error))?;
-    let busy = |who: &str| Failure::new(format!("the recovery is being run by {who}")).hint("stop that run first");
-    let unreached = |why: anyhow::Error| Failure::new(why).hint("abort again when the surviving region answers");
+    let busy = |who: &str| {
+        Failure::new(format!("the {} is being run by {who}", saved.procedure.noun())).hint("stop that run first")
+    };
+    let migration = saved.procedure.migration.as_ref();
+    let advice = match migration {
+        Some(_) => "fix that and abort again; until then, the clients may be stopped and the source read-only",
+        None => "abort again when the surviving region answers",
+    };
+    let unreached = |why: anyhow::Error| Failure::new(why).hint(advice);
     let _guard = guard.ok_or_else(|| busy("another hagen in this directory"))?;
     identify_lease_cluster(&store).map_err(unreached)?;
-    let changes = end_attempt(&store).map_err(|denied| match denied {
+    let mut print = |line: &str| output.note(&sanitize_message(line));
+    let changes = end_attempt(&store, &mut print).map_err(|denied| match denied {
         lease::Denied::Held(why) => Failure::new(why),
         lease::Denied::Unreachable(why) => unreached(why),
     })?;
@@ -249,6 +273,15 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
         output.note(&format!(
             "The abort is recorded only on this computer, so tell everybody who has this plan: {why}"
         ));
+    }
+    if let Some(scope) = migration {
+        output.note("The attempt has ended. The source, its clients and GitOps are set as they were before the run.");
+        if let Some(clients) = scope.describe_manual_clients() {
+            output.note(&format!(
+                "If you have stopped these clients, start them again: {clients}."
+            ));
+        }
+        return Ok(ExitStatus::Ok);
     }
     if changes.steps.is_empty() {
         output.note("The attempt has ended. It has changed nothing that needs to be undone.");

@@ -26,7 +26,7 @@ use crate::recover::changes::ReversibleChanges;
 use crate::recover::journal::JournalEvent;
 use crate::recover::saved::{self, FORMAT, PLAN, SavedPlan};
 use crate::recover::stages::{self, Overlays};
-use crate::render::{Family, recovery, restore};
+use crate::render::{Family, migrate, recovery, restore};
 use crate::verdict::assessed_procedure;
 use crate::write::{self, Request};
 
@@ -184,9 +184,7 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
         inputs,
         corrections,
         parts: BTreeMap::new(),
-        allows_drills: operations.recovery.allow_drills
-            || hosted::replaces_project(blueprint)
-            || intent.restore.is_some(),
+        allows_drills: operations.recovery.allow_drills || hosted::replaces_project(blueprint) || intent.is_guided(),
         drills: operations
             .drills
             .iter()
@@ -213,7 +211,7 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
     }
     // Another plan may have the step, so this is not an error.
     let timed = constants::all_overrides(blueprint).filter_map(|(key, _)| key.strip_prefix(constants::STEP));
-    for id in timed.filter(|id| intent.restore.is_none() && saved.procedure.step(id).is_none()) {
+    for id in timed.filter(|id| !intent.is_guided() && saved.procedure.step(id).is_none()) {
         output.note(&format!(
             "assessment.constants names `{id}`, which is not a step of this plan"
         ));
@@ -274,7 +272,7 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
             .as_ref()
             .map(|target| target.cluster.clone())
     };
-    let is_taken_over = |id: &str| is_copy(id) && restored(&former) == restored(saved);
+    let is_taken_over = |id: &str| is_copy(id) && restored(saved).is_some() && restored(&former) == restored(saved);
     if former.run_id() == saved.run_id() {
         return Ok(());
     }
@@ -363,6 +361,8 @@ fn save_plan(
             script.map_err(|error| templates::render_failure(&[error]))?,
         );
     }
+    let scripts = migrate::render_scripts(&engine, deployed, &saved.procedure, &saved.run_id()[..8]);
+    files.extend(scripts.map_err(|error| templates::render_failure(&[error]))?);
     let successors = restore::render_successor_scripts(&engine, deployed, stages, &saved.procedure);
     files.extend(successors.map_err(|error| templates::render_failure(&[error]))?);
     let texts = plan_sources
@@ -450,6 +450,10 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
     output.note(&format!(
         "{named}: {steps} steps, {people} of them manual; its README.md lists them"
     ));
+    if procedure.migration.is_some() {
+        output.note("the run measures the outage in a rehearsal beside production, and then waits for your approval");
+        return output.note(&format!("next: hagen recover run {}", shell_word(&named)));
+    }
     let only_copies = procedure.steps.iter().all(|step| step.phase == Phase::Copy);
     if only_copies {
         output.note("this database replicates with another cluster, so the plan cannot replace it");

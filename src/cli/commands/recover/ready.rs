@@ -94,6 +94,8 @@ pub(super) fn dry_run(
     });
     if store.saved.procedure.intent.restore.is_some() {
         print("A dry run does not read the archive. To test that the recovery target can be reached, use --drill.");
+    } else if store.saved.procedure.migration.is_some() {
+        print("A dry run does not connect to the source. To check the source and measure the outage, use --drill.");
     }
     print(&format!(
         "Nothing was changed. Problems that would stop a run: {problems}."
@@ -124,6 +126,10 @@ pub(crate) fn run(args: &Ready, output: &mut Console) -> Result<ExitStatus, Fail
     let saved = directory::read_plan(&args.directory)?;
     if saved.procedure.intent.restore.is_some() {
         return Err(Failure::new("only a restored copy shows whether a restore works")
+            .hint("use `hagen recover run --drill`, which leaves production running"));
+    }
+    if saved.procedure.migration.is_some() {
+        return Err(Failure::new("only a rehearsal shows whether a migration works")
             .hint("use `hagen recover run --drill`, which leaves production running"));
     }
     let results = collect_results(args, &root, &JournalStore::new(&saved, &root))?;

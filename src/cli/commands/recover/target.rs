@@ -1,4 +1,4 @@
-//! Checks the values of `--restore` and `--at`, and that a database can be restored.
+//! Checks the values of `--restore`, `--at` and `--migrate`, and that a database can be restored or migrated.
 
 use chrono::{DateTime, FixedOffset, SubsecRound};
 
@@ -36,6 +36,13 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
         ))
         .hint(format!("follow runbooks/{page}.md in the rendered output")));
     }
+    if let Some(source) = blueprint.migration_source(name) {
+        return Err(Failure::new(format!(
+            "postgres.{name} still has `migrateFrom`, so its data is in {} and not in its backups",
+            source.address(cluster)
+        ))
+        .hint("use the source's own backups; after a migration, also pass its overlays/settled.yaml"));
+    }
     refuse_other_backups(blueprint, cluster)?;
     if cluster.spec.backup.is_none() {
         return Err(Failure::new(format!(
@@ -44,6 +51,57 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
         .hint("take a snapshot of its volumes before anybody tries a repair"));
     }
     Ok(cluster)
+}
+
+/// The cluster that `--migrate` names.
+pub(super) fn find_new_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgres, Failure> {
+    let name = store.strip_prefix("postgres.").unwrap_or(store);
+    let Some(cluster) = blueprint.postgres(name) else {
+        return Err(describe_unknown_cluster(blueprint, store));
+    };
+    if blueprint.migration_source(name).is_none() {
+        return Err(Failure::new(format!(
+            "postgres.{name} has no `migrateFrom`, so there is nothing to migrate"
+        ))
+        .hint(format!(
+            "set `postgres.{name}.migrateFrom` to the server that has the data, then render and apply; \
+                 `hagen explain 'postgres.*.migrateFrom'` lists the fields"
+        )));
+    }
+    if cluster
+        .spec
+        .backup
+        .as_ref()
+        .is_some_and(|backup| backup.restore_generation.is_some())
+    {
+        return Err(Failure::new(format!(
+            "postgres.{name} starts from a backup, but a migration needs an empty cluster"
+        ))
+        .hint(format!("remove `postgres.{name}.backup.restoreGeneration`")));
+    }
+    Ok(cluster)
+}
+
+fn describe_unknown_cluster(blueprint: &Blueprint, store: &str) -> Failure {
+    let declared = store.strip_prefix("stores.").unwrap_or(store);
+    let failure = Failure::new(if blueprint.declared_stores().any(|(name, _)| name == declared) {
+        format!("stores.{declared} is an existing datastore, but --migrate names the new cluster")
+    } else {
+        format!(
+            "`{}` is not a PostgreSQL cluster of this blueprint",
+            store.escape_debug()
+        )
+    });
+
+    let known: Vec<String> = blueprint
+        .migrations()
+        .map(|(cluster, _)| format!("postgres.{}", cluster.name))
+        .collect();
+    if known.is_empty() {
+        failure.hint("add a CloudNativePG cluster with `migrateFrom` under `postgres`, and name that cluster")
+    } else {
+        failure.hint(format!("name {}", known.join(" or ")))
+    }
 }
 
 /// Refuses a Cluster whose backups are set up in its `kubernetes` block, where hagen cannot read them.

@@ -27,7 +27,7 @@ pub(super) struct AddressResolver<'a> {
     passed: BTreeMap<String, &'a NeededStore>,
 }
 
-fn hosts_in(settings: &WorkloadSettings, key: &SettingKey) -> BTreeSet<HostMention> {
+pub(super) fn hosts_in(settings: &WorkloadSettings, key: &SettingKey) -> BTreeSet<HostMention> {
     let text = settings.text(key).unwrap_or_default();
     key.name.find_hosts(text, |other| settings.text(&key.sibling(other)))
 }

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::blueprint::names::{INSTANCE, env_prefix};
-use crate::blueprint::{Blueprint, Need, NeedTarget, Postgres, Redis, Service, raw};
+use crate::blueprint::names::{INSTANCE, MIGRATE_FROM, env_prefix};
+use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, Redis, Service, raw};
 use crate::diff::kubernetes::cloudnative::service_names;
 use crate::diff::kubernetes::subject::{RiskSubject, StorePart, is_from_hagen};
 use crate::knowledge::engines::KnownEngine;
@@ -34,6 +34,10 @@ pub(super) struct StoreDirectory {
     /// The datastores that the apply creates without data, other than caches.
     empty: BTreeSet<String>,
     caches: BTreeSet<String>,
+    /// The Clusters that have `migrateFrom` on the old side only.
+    cut_over: BTreeSet<String>,
+    /// The reference of each cluster that can be the target of a migration.
+    migration_targets: BTreeMap<String, String>,
     /// By the prefix of the variables that hagen sets for the dependency.
     needed: BTreeMap<String, NeededStore>,
     /// Those prefixes that an image may use by itself, such as `DB`, or `GITEA` for the database of Gitea.
@@ -85,6 +89,9 @@ impl StoreDirectory {
         for object in old {
             directory.has_foreign_database |= is_foreign_database(object);
             directory.add_object(object);
+            if object["kind"] == "Cluster" && object["metadata"]["annotations"][MIGRATE_FROM].is_set() {
+                directory.cut_over.insert(object.text("metadata.name").to_owned());
+            }
         }
         for object in rendered {
             if let Some((store, _)) = store_of_instances(object)
@@ -133,6 +140,16 @@ impl StoreDirectory {
         }
         self.empty.retain(|store| !self.caches.contains(store));
 
+        for cluster in blueprint.postgres.iter().filter(|cluster| cluster.uses_cnpg()) {
+            let object = cluster.object();
+            // With `migrateFrom` on both sides, it is as empty as on its first day.
+            if blueprint.migration_source(&cluster.name).is_some() && self.cut_over.remove(&object) {
+                self.empty.insert(object.clone());
+            }
+            self.migration_targets
+                .insert(object, ItemRef::Postgres(&cluster.name).to_string());
+        }
+
         for service in blueprint.services.iter().chain(&blueprint.jobs) {
             for need in &service.needs {
                 self.add_need(blueprint, service, need);
@@ -142,6 +159,7 @@ impl StoreDirectory {
 
     fn add_need(&mut self, blueprint: &Blueprint, service: &Service, need: &Need) {
         let store = match need.target {
+            NeedTarget::Postgres if blueprint.migration_source(&need.name).is_some() => Some(NeededStore::SOURCE),
             NeedTarget::Postgres => blueprint.postgres(&need.name).map(NeededStore::from_postgres),
             NeedTarget::Redis => blueprint.redis(&need.name).map(NeededStore::from_redis),
             NeedTarget::Service | NeedTarget::External | NeedTarget::Storage | NeedTarget::Broker => None,
@@ -174,6 +192,14 @@ impl StoreDirectory {
         self.empty.contains(store)
     }
 
+    pub(super) fn is_cut_over(&self, store: &str) -> bool {
+        self.cut_over.contains(store)
+    }
+
+    pub(super) fn migration_target(&self, store: &str) -> Option<&str> {
+        self.migration_targets.get(store).map(String::as_str)
+    }
+
     pub(super) fn has_empty_store(&self) -> bool {
         !self.empty.is_empty()
     }
@@ -202,6 +228,14 @@ impl StoreDirectory {
 }
 
 impl NeededStore {
+    /// Until the cutover, hagen's variables hold the address of the source, which is no address of the new cluster.
+    const SOURCE: Self = Self {
+        object: None,
+        has_chosen_name: false,
+        engine: EngineHint::Postgres,
+        is_cache: false,
+    };
+
     fn from_postgres(cluster: &Postgres) -> Self {
         Self {
             object: cluster.is_self_hosted().then(|| cluster.object()),

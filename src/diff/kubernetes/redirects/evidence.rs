@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::destinations::{AddressResolver, DataPlace, DataPlaces};
 use super::directory::StoreDirectory;
 use super::settings::{SettingContent, SettingKey, UnreadObject, WorkloadSettings};
-use crate::diff::database_names::database_names;
+use crate::knowledge::database_names::database_names;
 use crate::knowledge::keys::{EngineHint, KeyMeaning, mentions_store, qualifying_words, selects_store};
 use crate::knowledge::setting::SettingName;
 
@@ -35,7 +35,7 @@ pub(super) struct StoreRedirect<'a> {
 
 /// Both sides of one workload.
 pub(super) struct WorkloadSides<'a> {
-    directory: &'a StoreDirectory,
+    pub directory: &'a StoreDirectory,
     resolver: &'a AddressResolver<'a>,
     old: &'a WorkloadSettings,
     new: &'a WorkloadSettings,
@@ -316,11 +316,5 @@ impl<'a> WorkloadSides<'a> {
         let had_address = !self.old_places.is_empty() || !self.old.unread.is_empty();
         let is_for_store = mentions_store(&object.name) || self.directory.store_of_secret(&object.name).is_some();
         had_address && (is_for_store || self.directory.has_empty_store() || !self.lost.is_empty())
-    }
-
-    /// The name of the datastore at a place, if it starts without the data that it is meant to keep.
-    pub(super) fn empty_store<'p>(&self, place: &'p DataPlace) -> Option<&'p str> {
-        let DataPlace::Store(store) = place else { return None };
-        self.directory.is_empty(store).then_some(store)
     }
 }

@@ -6,6 +6,7 @@
 mod destinations;
 mod directory;
 mod evidence;
+mod migrations;
 mod settings;
 
 use std::collections::BTreeMap;
@@ -14,6 +15,7 @@ use serde_json::Value;
 
 use super::subject::{RiskSubject, is_from_hagen};
 use crate::blueprint::Blueprint;
+use crate::blueprint::migration::migrate_command;
 use crate::blueprint::names::{ADOPTED, NAME};
 use crate::diff::lasting::{is_routine, variable_name};
 use crate::diff::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
@@ -21,9 +23,10 @@ use crate::knowledge::setting::SettingName;
 use crate::kubernetes::kinds::pod_field;
 use crate::kubernetes::tree::str_or_empty;
 use crate::state::ObjectId as Id;
-use destinations::AddressResolver;
+use destinations::{AddressResolver, DataPlace};
 use directory::StoreDirectory;
 use evidence::{RedirectEvidence, StoreRedirect, WorkloadSides};
+pub(super) use migrations::ClusterSides;
 use settings::{ConfigObjects, SettingKey, WorkloadSettings};
 
 /// The objects of one side, in the blueprint's namespace.
@@ -100,7 +103,7 @@ fn service_name(workload: &Value) -> &str {
 fn rate_workload(id: &Id, sides: &WorkloadSides<'_>, holders: &[usize], comparison: &mut Comparison) {
     let differences = &mut comparison.differences;
     for redirect in sides.find_redirects() {
-        let rating = rate_redirect(&redirect, redirect.to.and_then(|place| sides.empty_store(place)));
+        let rating = rate_redirect(&redirect, sides.directory);
         if sides.is_removed(redirect.setting) && is_foreign(differences, holders, redirect.setting) {
             continue;
         }
@@ -140,8 +143,18 @@ fn rate_workload(id: &Id, sides: &WorkloadSides<'_>, holders: &[usize], comparis
 }
 
 /// The reasons name no address, because it may come from a Secret.
-fn rate_redirect(redirect: &StoreRedirect<'_>, empty_store: Option<&str>) -> RiskRating {
+fn rate_redirect(redirect: &StoreRedirect<'_>, directory: &StoreDirectory) -> RiskRating {
     let setting = &redirect.setting.name;
+    let store = match redirect.to {
+        Some(DataPlace::Store(store)) => Some(store.as_str()),
+        Some(DataPlace::Host(_) | DataPlace::Unread(..) | DataPlace::Sqlite) | None => None,
+    };
+    if let Some(store) = store.filter(|store| directory.is_cut_over(store)) {
+        let why = format!("{setting} points the pods at {store}, which has their data only if its migration has run");
+        return RiskRating::new(Risk::DataLoss, why).by(format!("follow the advice for the Cluster {store}"));
+    }
+
+    let empty_store = store.filter(|store| directory.is_empty(store));
     let destination = match empty_store {
         Some(store) => format!("{store}, which is new and empty"),
         None => "a datastore that they may not have used before".to_owned(),
@@ -150,10 +163,7 @@ fn rate_redirect(redirect: &StoreRedirect<'_>, empty_store: Option<&str>) -> Ris
     match (redirect.evidence, empty_store) {
         (RedirectEvidence::Changed | RedirectEvidence::Replaces(_), Some(store)) => {
             let why = format!("{effect}; their data stays in the former datastore");
-            RiskRating::new(Risk::DataLoss, why).by(format!(
-                "add {store} in a change of its own; then stop the writers, copy the data into it, and change the \
-                 address"
-            ))
+            RiskRating::new(Risk::DataLoss, why).by(describe_safe_move(store, directory))
         }
         (RedirectEvidence::Changed | RedirectEvidence::Replaces(_), None) => RiskRating::unrated(format!(
             "{setting} may point the pods at another datastore, and hagen cannot tell whether it contains the same \
@@ -173,6 +183,20 @@ fn rate_redirect(redirect: &StoreRedirect<'_>, empty_store: Option<&str>) -> Ris
             "{effect}; it may override a setting in an object that no source shows, such as {object}"
         )),
     }
+}
+
+fn describe_safe_move(store: &str, directory: &StoreDirectory) -> String {
+    let manual = format!(
+        "add {store} in a change of its own; then stop the writers, copy the data into it, and change the address"
+    );
+    let Some(cluster) = directory.migration_target(store) else {
+        return manual;
+    };
+    format!(
+        "set `{cluster}.migrateFrom`, take the address from that dependency, apply, and run `{}`; if the former \
+         datastore is not PostgreSQL, {manual}",
+        migrate_command(cluster)
+    )
 }
 
 /// The positions of the difference and of the change that write a setting. A changed value comes before a new one.

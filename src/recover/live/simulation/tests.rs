@@ -115,6 +115,7 @@ fn plan_system(number: usize) -> Plans {
             to: Some(name(goal.to)),
             new: None,
             restore: None,
+            migrate: None,
         };
         let procedure = Procedure::new(
             &plan,

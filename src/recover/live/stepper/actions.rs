@@ -203,7 +203,7 @@ impl Stepper<'_> {
             StepAction::Run(call) => self.run_command(step, call)?,
             StepAction::Try(call) => self.try_command(step, call),
             StepAction::Warn(call) => self.record_warnings(step, executor.output(call))?,
-            StepAction::Restore(call) => self.run_restore_script(step, call)?,
+            StepAction::Script(call) => self.run_script(step, call)?,
             StepAction::Apply {
                 stage,
                 call,

@@ -136,7 +136,7 @@ impl Stepper<'_> {
         }
 
         // For these steps, hagen may be unable both to produce the result and to see it.
-        let may_be_confirmed = step.id.kind() == Some(StepKind::GitopsHold) || step.runs_restore_script();
+        let may_be_confirmed = step.id.kind() == Some(StepKind::GitopsHold) || step.runs_script();
         match self.act_once(step) {
             Err(Halt::Failed(reason, overrulable)) if overrulable.is_empty() && may_be_confirmed => {
                 Err(Halt::Failed(reason, failing.overrulable_checks()))
@@ -188,6 +188,9 @@ impl Stepper<'_> {
         // A decision is shown together with its consequences.
         if let Some(question) = self.restore_question(step) {
             return Err(question);
+        }
+        if step.id.kind() == Some(StepKind::DecideMigrate) {
+            return Err(self.migration_question());
         }
         if step.id.kind() == Some(StepKind::DecideLost) {
             let (objections, overrulable) = self.upcoming_objections();

@@ -8,7 +8,7 @@ pub(super) mod guard;
 mod actions;
 mod attempt;
 mod checks;
-mod restore;
+mod guided;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -24,6 +24,7 @@ use crate::plan::address::shell_word;
 use crate::procedure::site::RecoverySite;
 use crate::procedure::step::{Phase, RecoveryStep};
 use crate::recover::journal::{JournalEntry, JournalEvent};
+use crate::recover::report::format_millis;
 use crate::recover::status::approve_command;
 
 /// The seconds between two lines about what a step waits for.
@@ -127,7 +128,15 @@ impl<'a> Stepper<'a> {
     }
 
     fn print_start(&self, step: &RecoveryStep) {
-        self.print_status(step, "runs", &format!("{} (expected: {})", step.title, step.expected));
+        let facts = self.migration_facts();
+        let predicted = facts.as_ref().and_then(|facts| facts.predicted_time(step.id.kind()));
+        let expected = match predicted {
+            Some(millis) => format!(" (expected: {})", format_millis(millis)),
+            // No field of the blueprint could give the time of a rehearsal.
+            None if facts.is_some() && step.expected.seconds.is_none() => String::new(),
+            None => format!(" (expected: {})", step.expected),
+        };
+        self.print_status(step, "runs", &format!("{}{expected}", step.title));
     }
 
     pub(crate) fn print_danger(&self, step: &RecoveryStep, text: &str) {
@@ -218,12 +227,17 @@ impl<'a> Stepper<'a> {
     /// After a promotion, a failover has no rollback: undoing a fence would start a second primary.
     fn describe_rollback(&self, step: &RecoveryStep) -> Vec<String> {
         let mut lines = Vec::new();
-        if step.phase > Phase::Failover {
+        let is_migration = self.store.saved.procedure.migration.is_some();
+        if is_migration && step.phase == Phase::Copy {
+            // Production still runs, so there is nothing to roll back.
+            return lines;
+        }
+        if step.phase > Phase::Failover && !is_migration {
             lines.extend(
                 step.undo_commands()
                     .map(|call| format!("To roll back, run in {}: {}", self.display_path, call.shell_line())),
             );
-        } else if (step.undo.is_some() || self.proposal(step).is_some())
+        } else if (is_migration || step.undo.is_some() || self.proposal(step).is_some())
             && !self.store.read_journal().is_final(self.store.saved)
         {
             let directory = shell_word(self.display_path);
@@ -242,8 +256,8 @@ impl<'a> Stepper<'a> {
             .latest_entry(&step.id)
             .is_none_or(|last| !matches!(last.event, JournalEvent::Done | JournalEvent::Found))
         {
-            if step.runs_restore_script() {
-                self.journal_restore(step)?;
+            if step.runs_script() {
+                self.journal_record(step)?;
             }
             self.store.log(&step.id, event, "")?;
             self.print_status(

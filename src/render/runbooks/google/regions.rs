@@ -189,6 +189,7 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
                 to: Some(name.clone()),
                 new: None,
                 restore: None,
+                migrate: None,
             };
             let recovery = outline_plan(plan, &format!("move-to-{name}"), &intent, &["--planned", "--to", name]);
             push(
@@ -205,6 +206,7 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             to: None,
             new: Some(NewRegion::from_name(blueprint, name)),
             restore: None,
+            migrate: None,
         };
         let flags = ["--lost", home, "--to", name];
         let recovery = has_plans.then(|| outline_plan(plan, &format!("reserve-{name}"), &intent, &flags));

@@ -224,6 +224,9 @@ fn workload_replicas(blueprint: &Blueprint, name: &str) -> String {
 fn designed_replicas(blueprint: &Blueprint, item: &str) -> String {
     let count = match (blueprint.managed_store(item), ItemRef::parse(item)) {
         (Some(store), _) => (!store.vendor.offer().hides_standbys).then(|| store.standby_count() as usize + 1),
+        (None, Some(ItemRef::Postgres(name))) if blueprint.migration_source(name).is_some() => {
+            return "not in use".to_owned();
+        }
         (None, Some(ItemRef::Postgres(name))) => {
             let cluster = blueprint
                 .postgres

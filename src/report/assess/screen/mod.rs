@@ -11,6 +11,7 @@ use super::availability;
 use super::blocks::{ReportBlock, ReportFix};
 use super::fix_candidate::FixCandidate;
 use super::layout::COLUMNS;
+use super::migrations::{describe_former_source, describe_migration};
 use crate::blueprint::Blueprint;
 use crate::import::Imported;
 use crate::verdict::model::Assessment;
@@ -51,7 +52,12 @@ struct ScreenParts<'a> {
 }
 
 impl<'a> ScreenParts<'a> {
-    fn new(assessment: &'a Assessment, components: &'a [ScreenComponent], imported: Option<&Imported>) -> Self {
+    fn new(
+        assessment: &'a Assessment,
+        blueprint: &Blueprint,
+        components: &'a [ScreenComponent],
+        imported: Option<&Imported>,
+    ) -> Self {
         let board = VerdictBoard::new(assessment, components);
         let shown = assessment
             .scenarios
@@ -60,6 +66,8 @@ impl<'a> ScreenParts<'a> {
         let conditions = shown.flat_map(conditions::list_conditions).collect();
 
         let mut notes = Vec::from_iter(notes::name_wiring_gaps(assessment));
+        notes.extend(assessment.pending_migrations.iter().map(describe_migration));
+        notes.extend(describe_former_source(assessment, blueprint));
         notes.extend(board.other_scenarios());
         notes.extend(board.restore_note());
         notes.extend(notes::without_objective(assessment));
@@ -131,7 +139,7 @@ impl FirstScreen {
     ) -> Self {
         let origins = imported.map(|imported| &imported.origins);
         let components = components::list_components(assessment, blueprint, origins);
-        let parts = ScreenParts::new(assessment, &components, imported);
+        let parts = ScreenParts::new(assessment, blueprint, &components, imported);
         let blocks = match layout {
             ScreenLayout::Short(candidates) => parts.short_blocks(candidates),
             ScreenLayout::AboveReport => parts.report_blocks(),

@@ -9,7 +9,7 @@ use crate::knowledge::keys::{KeyMeaning, selects_store};
 const DATABASE_KEYS: [&str; 5] = ["dbname", "db_name", "database", "databasename", "catalog"];
 
 /// `variable` is empty for a command line or a file.
-pub(super) fn database_names<'t>(variable: &str, text: &'t str) -> BTreeSet<&'t str> {
+pub(crate) fn database_names<'t>(variable: &str, text: &'t str) -> BTreeSet<&'t str> {
     let is_name = selects_store(variable, "") && !KeyMeaning::from_name(variable).is_address() && !text.contains("://");
     let names = if is_name {
         vec![text]

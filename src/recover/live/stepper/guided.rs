@@ -1,4 +1,4 @@
-//! Runs the steps of the restore script, and shows what they have found.
+//! Runs the steps of a restore's or a migration's script, and shows what they have found.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -6,33 +6,58 @@ use std::time::Duration;
 use super::{Halt, Stepper, step_failure};
 use crate::diff::Masks;
 use crate::procedure::call::CommandCall;
-use crate::procedure::guided::script_command;
+use crate::procedure::guided::GuidedScript;
 use crate::procedure::step::RecoveryStep;
 use crate::procedure::step_id::StepKind;
 use crate::recover::journal::{DORMANT, JournalEntry, JournalEvent};
+use crate::recover::migrated::MigrationFacts;
 use crate::recover::report::format_millis;
-use crate::recover::restored::{RECORD, RestoreFacts};
-
-/// The file in the plan's directory to which the script adds its progress.
-const LOG: &str = "restore.log";
+use crate::recover::restored::RestoreFacts;
 
 impl Stepper<'_> {
-    pub(super) fn run_restore_script(&self, step: &RecoveryStep, call: &CommandCall) -> Result<(), Halt> {
+    const fn script(&self) -> GuidedScript {
+        if self.store.saved.procedure.migration.is_some() {
+            GuidedScript::Migrate
+        } else {
+            GuidedScript::Restore
+        }
+    }
+
+    pub(super) fn run_script(&self, step: &RecoveryStep, call: &CommandCall) -> Result<(), Halt> {
         let shown = AtomicUsize::new(self.read_log().len());
         let follow = || self.print_log(step, &shown);
         let mut result = Ok(String::new());
-        let mut run = || result = self.store.executor.output(call);
+        let mut run = || result = self.call_script(call);
         self.store
             .host()
             .run_with_watchers(Duration::from_secs(2), &[&follow], &mut run);
         follow();
+
+        // If a step of a migration fails, only the record tells whether the outage or the cutover has begun.
+        if self.store.read_journal().has_stopped_clients() {
+            let _ = self.journal_record(step);
+        }
         result.map(drop).map_err(step_failure)
     }
 
+    fn call_script(&self, call: &CommandCall) -> anyhow::Result<String> {
+        match self.script() {
+            GuidedScript::Restore => self.store.executor.output(call),
+            GuidedScript::Migrate => self.store.executor.script_output(call),
+        }
+    }
+
+    /// The script adds its progress to this file.
     fn read_log(&self) -> Vec<u8> {
         self.store
             .host()
-            .read_file(&self.store.executor.directory.join(LOG))
+            .read_file(
+                &self
+                    .store
+                    .executor
+                    .directory
+                    .join(format!("{}.log", self.script().name())),
+            )
             .unwrap_or_default()
     }
 
@@ -52,21 +77,34 @@ impl Stepper<'_> {
     }
 
     /// Copies the script's record into the journal. A step is not done before that.
-    pub(super) fn journal_restore(&self, step: &RecoveryStep) -> Result<(), Halt> {
+    pub(super) fn journal_record(&self, step: &RecoveryStep) -> Result<(), Halt> {
         let record = self
             .store
             .executor
-            .output(&script_command(&["facts"]))
+            .output(&self.script().command(&["facts"]))
             .map_err(step_failure)?;
         let journal = self.store.read_journal();
-        if record.is_empty() || journal.0.iter().rev().find_map(|entry| entry.values.get(RECORD)) == Some(&record) {
+        if record.is_empty() || journal.latest_value(self.script().name()) == Some(&record) {
             return Ok(());
         }
-        let values = [(RECORD.to_owned(), record)].into();
+        let values = [(self.script().name().to_owned(), record)].into();
         Ok(self.store.write(&JournalEntry {
             values,
             ..self.store.new_entry(&step.id, JournalEvent::Noted, "")
         })?)
+    }
+
+    /// `None` for other plans.
+    pub(super) fn migration_facts(&self) -> Option<MigrationFacts> {
+        MigrationFacts::new(&self.store.saved.procedure, &self.store.read_journal(), None)
+    }
+
+    /// The evidence that people see at the decision to migrate.
+    pub(super) fn migration_question(&self) -> Halt {
+        match self.migration_facts().and_then(|facts| facts.evidence()) {
+            Some(evidence) => Halt::Waits(evidence.join("\n"), evidence),
+            None => step_failure("no rehearsal has measured the outage; abort, and run again"),
+        }
     }
 
     /// The evidence that people see at a decision of a restore.
@@ -79,7 +117,10 @@ impl Stepper<'_> {
                 let evidence = facts.evidence();
                 let mut text = evidence.join("\n");
                 // The span grows, and a text that changed with it would be printed in every round.
-                let copied = journal.0.iter().rfind(|entry| entry.values.contains_key(RECORD));
+                let copied = journal
+                    .0
+                    .iter()
+                    .rfind(|entry| entry.values.contains_key(self.script().name()));
                 if let Some((moment, copied)) = target.at.as_ref().zip(copied) {
                     let span = format_millis(copied.at.saturating_sub(moment.seconds * 1000));
                     text =

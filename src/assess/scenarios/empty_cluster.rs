@@ -1,0 +1,48 @@
+//! Replaces the effects on a cluster whose data is still on the source of its migration.
+
+use super::case::Effect;
+use crate::assess::derivation::{Derivation, Term};
+use crate::assess::migrations::PendingMigration;
+use crate::assess::requirement::RecoveryResource::Dependency;
+use crate::assess::time::Time;
+use crate::path;
+
+pub(super) struct EmptyCluster {
+    pub migration: PendingMigration,
+    unknown_outage: Effect,
+    unknown_outage_and_loss: Effect,
+}
+
+impl EmptyCluster {
+    pub(super) fn new(migration: PendingMigration) -> Self {
+        let PendingMigration {
+            cluster, host, command, ..
+        } = &migration;
+        let need = Dependency.unknown(
+            &path!["postgres", cluster.trim_start_matches("postgres."), "migrateFrom"],
+            format!("the data of {cluster} is still on {host}, which is not checked"),
+            format!("migrate the data with `{command}`, or describe the source under `stores`"),
+        );
+        let step = Term::new("source", "the source recovers", Time::default(), "`migrateFrom`");
+        let unknown = Derivation::from(step.requiring([need]));
+        Self {
+            migration,
+            unknown_outage: Effect::new(unknown.clone()),
+            unknown_outage_and_loss: Effect::new(unknown.clone()).with_loss(unknown),
+        }
+    }
+
+    /// What counts instead of an effect that was derived from the cluster's replicas and backups.
+    ///
+    /// A source that the blueprint describes has effects of its own, which reach the clients through the call graph.
+    /// Any other source may suffer each fault that the cluster can, with an unknown result.
+    pub(super) fn replace_effect(&self, derived: &Effect) -> Option<&Effect> {
+        if self.migration.source.is_some() {
+            None
+        } else if derived.loss.is_some() {
+            Some(&self.unknown_outage_and_loss)
+        } else {
+            Some(&self.unknown_outage)
+        }
+    }
+}
