@@ -109,6 +109,11 @@ impl CredentialExtractor<'_> {
     }
 }
 
+/// The Secret that takes the literal credentials of a workload.
+pub(super) fn imported_secret(workload: &str) -> String {
+    format!("{workload}-imported")
+}
+
 /// Replaces the credentials in the variables and arguments of a pod by keys of a Secret, and returns the keys.
 pub(super) fn extract_from_pod(pod: &mut JsonFields, secret: &str) -> Vec<String> {
     let mut keys = Vec::new();

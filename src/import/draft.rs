@@ -19,6 +19,8 @@ pub(super) struct ImportedStore {
     pub hosts: Vec<String>,
     /// The name of an unknown object, after which its operator probably names the Services.
     pub host_stem: Option<String>,
+    /// The host at which workloads call a store that the sources do not define. It may come from a Secret.
+    pub called_host: Option<String>,
     /// The names of the Secrets that belong to it.
     pub secrets: Vec<String>,
     /// The labels that all of its pods have.

@@ -11,6 +11,7 @@ mod draft;
 mod header;
 pub(crate) mod kinds;
 pub(crate) mod managed;
+pub(crate) mod migration;
 mod namespaces;
 mod naming;
 mod needs;
@@ -39,6 +40,7 @@ use cluster::ClusterObjects;
 use draft::Draft;
 use kinds::is_workload;
 use managed::Takeovers;
+use migration::MigrationProposal;
 use namespaces::SystemDraft;
 use naming::is_name;
 use objects::{NamespaceObjects, array_or_empty, str_or_empty};
@@ -74,6 +76,8 @@ pub(crate) struct Imported {
     pub misfits: BTreeMap<String, String>,
     /// What `--managed` does with each CloudNativePG Cluster, and what the user must do before the first apply.
     pub cluster_notes: Vec<String>,
+    /// What `--managed` proposes for every other PostgreSQL.
+    pub migration: MigrationProposal,
 }
 
 /// What hagen refuses in an imported text.
@@ -239,7 +243,7 @@ pub(crate) fn import_blueprint(
         unread,
         region,
         ..
-    } = draft;
+    } = &draft;
     let proposals = proposals::render_proposals(&sources.others);
     let is_empty = services.is_empty() && stores.is_empty();
     if is_empty && proposals.is_empty() {
@@ -249,18 +253,19 @@ pub(crate) fn import_blueprint(
     let render = |conversions: &managed::Conversions<'_>, takeovers: &Takeovers| {
         [
             head.as_str(),
-            &services::render_services(&services, conversions, takeovers),
+            &services::render_services(services, conversions, takeovers),
             &takeovers.render_sections(),
-            &render_stores(&stores, takeovers),
+            &render_stores(stores, takeovers),
             &places,
-            &render_unread(&unread),
-            &render_footer(objects, &services, takeovers, &left_out),
+            &render_unread(unread),
+            &render_footer(objects, services, takeovers, &left_out),
             &proposals,
         ]
         .concat()
     };
 
     let mut takeovers = Takeovers::default();
+    let mut migration = MigrationProposal::default();
     if let ImportMode::Managed(find_misfits) = mode {
         // The services settle first, so that every further error is due to a Cluster. Each round leaves at least one
         // more service adopted.
@@ -270,15 +275,17 @@ pub(crate) fn import_blueprint(
                 break refusals.errors;
             }
         };
-        takeovers = Takeovers::new(objects, &stores, &region);
+        takeovers = Takeovers::new(objects, stores, region);
         takeovers.leave_refused(|tried| {
             let errors = find_misfits(&render(&conversions, tried), &origins).errors;
             errors.into_iter().find(|error| !known.contains(error))
         });
+        migration = migration::propose_migrations(objects, &draft, &conversions);
     }
     Ok(Imported {
         text: render(&conversions, &takeovers),
         cluster_notes: takeovers.list_notes(),
+        migration,
         origins,
         misfits: conversions
             .into_iter()

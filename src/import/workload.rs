@@ -237,7 +237,7 @@ impl ImportedWorkload {
     }
 
     fn extract_credentials(&mut self, pod: &mut JsonFields, name: &str) {
-        let secret = format!("{name}-imported");
+        let secret = credentials::imported_secret(name);
         let keys = credentials::extract_from_pod(pod, &secret);
         if !keys.is_empty() {
             let keys = keys.join(", ");

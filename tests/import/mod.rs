@@ -2,6 +2,7 @@
 
 mod clusters;
 mod managed;
+mod migration;
 
 use crate::support::{RunResult, Shell};
 

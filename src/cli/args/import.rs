@@ -29,7 +29,8 @@ pub struct Import {
     pub namespace: Option<String>,
     /// Import workloads as managed services, with a `kubernetes` block instead of `adopted`. They gain hagen's
     /// protections, and their pods restart. A workload that hagen cannot manage stays adopted. CloudNativePG
-    /// Clusters are taken over in place, under `postgres`.
+    /// Clusters are taken over in place, under `postgres`. For any other PostgreSQL, hagen proposes a migration in
+    /// the overlay NAME.migration.yaml, beside the file of `--output`.
     #[arg(long)]
     pub managed: bool,
     /// The file to write, instead of standard output. hagen does not overwrite a file.

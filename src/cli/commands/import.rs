@@ -1,5 +1,7 @@
 //! `hagen import`: a blueprint from what runs.
 
+use std::path::{Path, PathBuf};
+
 use super::running::{self, SourceSelection};
 use super::{init, rendering};
 use crate::blueprint::load::Decoded;
@@ -7,6 +9,7 @@ use crate::cli::args::import::Import;
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure};
 use crate::diff::Masks;
+use crate::import::migration::MigrationProposal;
 use crate::report;
 use crate::state::QueryOptions;
 
@@ -31,12 +34,7 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
         .output
         .as_ref()
         .map_or_else(|| "blueprint.yaml".to_owned(), |file| file.display().to_string());
-    match &args.output {
-        Some(file) => {
-            init::create_new(file, &imported.text).map_err(|error| Failure::from_io("write", file, &error))?
-        }
-        None => output.print_result(&imported.text),
-    }
+    let overlay = write_results(args.output.as_deref(), &imported.text, &imported.migration, output)?;
     if output.has_failed() {
         return Ok(ExitStatus::CouldNotRun);
     }
@@ -87,7 +85,7 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
             "note: {object} is assessed, but not rendered; its comment in the blueprint gives the reason"
         )));
     }
-    for note in &imported.cluster_notes {
+    for note in imported.cluster_notes.iter().chain(&imported.migration.notes) {
         output.note(&report::one_line(&format!("note: {note}")));
     }
     imported
@@ -116,5 +114,59 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
     output.note(&report::one_line(&format!(
         "Imported {workloads}{stores}. Read the comments in {name}. Next: hagen diff {name} {against}"
     )));
+    print_migration_steps(&name, overlay.as_deref(), &imported.migration, output);
     Ok(ExitStatus::Ok)
+}
+
+/// Writes the blueprint and the proposed overlay. Returns the overlay's file, if it got one.
+fn write_results(
+    file: Option<&Path>,
+    blueprint: &str,
+    migration: &MigrationProposal,
+    output: &mut Console,
+) -> Result<Option<PathBuf>, Failure> {
+    let has_overlay = !migration.overlay.is_empty();
+    let mut overlay = file
+        .filter(|_| has_overlay)
+        .map(|file| file.with_extension("migration.yaml"));
+    let existing = overlay.take_if(|path| path.symlink_metadata().is_ok());
+    let mut text = blueprint.to_owned();
+    if has_overlay && overlay.is_none() {
+        text += &migration.to_comments();
+    }
+
+    let create =
+        |path: &Path, text: &str| init::create_new(path, text).map_err(|it| Failure::from_io("write", path, &it));
+    match file {
+        Some(file) => create(file, &text)?,
+        None => output.print_result(&text),
+    }
+    if let Some(path) = &overlay {
+        create(path, &migration.overlay)?;
+    }
+    if let Some(path) = existing {
+        output.note(&report::one_line(&format!(
+            "note: {} exists already, and is left as it is",
+            path.display()
+        )));
+    }
+    Ok(overlay)
+}
+
+fn print_migration_steps(blueprint: &str, overlay: Option<&Path>, migration: &MigrationProposal, output: &mut Console) {
+    let Some(cluster) = migration.clusters.first() else {
+        return;
+    };
+    let file = overlay.map_or_else(|| "OVERLAY".to_owned(), |path| path.display().to_string());
+    let saving = match overlay {
+        Some(_) => String::new(),
+        None => format!("save the last comment of {blueprint} as a file {file}, "),
+    };
+    let placeholders = migration.placeholders.join(", ");
+    output.note(&report::one_line(&format!(
+        "To migrate PostgreSQL, {saving}replace {placeholders} in {file} and follow its comments."
+    )));
+    output.note(&report::one_line(&format!(
+        "Then: hagen recover plan {blueprint} {file} --migrate postgres.{cluster} -o migration"
+    )));
 }

@@ -8,7 +8,7 @@ use crate::import::workload::ImportedWorkload;
 
 const CLAIM: &str = "PersistentVolumeClaim";
 
-pub(super) struct LastingVolume<'a> {
+pub(in crate::import) struct LastingVolume<'a> {
     /// The name in the pod.
     pub name: &'a str,
     /// The key in `claims`. A volume that the pod defines itself has none.

@@ -131,6 +131,7 @@ impl<'a> UnseenStores<'a> {
             draft,
             ImportedStore {
                 name: name.clone(),
+                called_host: Some(host.clone()),
                 notes,
                 ..ImportedStore::default()
             },

@@ -57,8 +57,12 @@ pub(super) fn read_attributes(kind: &str) -> Option<&'static str> {
 /// The attributes that tell a store's name, place, addresses and copies, in the same form. No rule judges them.
 pub(crate) fn hosting_attributes(kind: &str) -> Option<&'static str> {
     Some(match kind {
-        "aws_db_instance" => "identifier arn region address endpoint availability_zone status",
-        "aws_rds_cluster" => "arn region endpoint reader_endpoint availability_zones global_cluster_identifier",
+        "aws_db_instance" => {
+            "identifier arn region address endpoint availability_zone status engine_version allocated_storage"
+        }
+        "aws_rds_cluster" => {
+            "arn region endpoint reader_endpoint availability_zones global_cluster_identifier engine_version"
+        }
         "aws_rds_cluster_instance" => "endpoint writer",
         "aws_rds_cluster_endpoint" => "cluster_identifier endpoint",
         "aws_rds_global_cluster" => {

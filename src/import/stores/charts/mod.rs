@@ -5,7 +5,7 @@ mod group;
 mod postgres;
 mod quorum;
 mod redis;
-pub(super) mod server;
+pub(in crate::import) mod server;
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};

@@ -9,7 +9,7 @@ use crate::scan::stores::servers::{ServerPod, is_tool};
 
 const MAX_PODS: u64 = 10_000;
 
-pub(in crate::import::stores) struct StoreServer<'a> {
+pub(in crate::import) struct StoreServer<'a> {
     pub service: &'a str,
     pub workload: &'a ImportedWorkload,
     pub volumes: Vec<LastingVolume<'a>>,

@@ -1,0 +1,83 @@
+//! `hagen import --managed` proposes the migration of each PostgreSQL outside CloudNativePG.
+
+use crate::support::Shell;
+
+const SOURCES: &str = include_str!("sources.yaml");
+const IMPORT: &str = "import in.yaml --managed -o b.yaml";
+const OVERLAY: &str = "b.migration.yaml";
+
+fn import(manifests: &str, printed: &str) -> Shell {
+    let shell = Shell::new();
+    shell.write("in.yaml", manifests);
+    shell.run(IMPORT).exits(0).prints(printed).lacks("hunter2");
+    assert!(!shell.read(OVERLAY).contains("hunter2"));
+    shell
+}
+
+#[test]
+fn the_overlay_works_once_the_bucket_is_named() {
+    let shell = import(SOURCES, "hagen recover plan b.yaml b.migration.yaml --migrate");
+    shell.run("validate b.yaml b.migration.yaml").exits(1).prints("BP150");
+
+    shell.edit(OVERLAY, "<bucket>", "shop-backups");
+    shell.run("render b.yaml b.migration.yaml -o out").exits(0);
+    shell.run("check b.yaml b.migration.yaml").lacks("RT103").lacks("RT104");
+    shell
+        .run("diff b.yaml b.migration.yaml --against in.yaml")
+        .prints("Cluster")
+        .lacks("data-loss");
+    shell
+        .run("recover plan b.yaml b.migration.yaml --migrate postgres.pg-chart -o migration")
+        .exits(0);
+}
+
+#[test]
+fn the_sources_and_their_clients_fill_the_overlay() {
+    let shell = import(SOURCES, "replace <bucket> in");
+    shell.assert_contains(
+        OVERLAY,
+        &[
+            "storage: {size: '16Gi'}",
+            "password: {secret: chart, key: password}",
+            "admin: {user: postgres, password: {secret: chart, key: postgres-password}}",
+            "also: [reports]",
+            "user: mail_owner",
+            "extensions: [pg_stat_kcache, pg_stat_statements, set_user]",
+            "has extensions (postgis)",
+            "port: 6543",
+            "DB_NAME: {from: postgres.pg-chart, text: '{database}'}",
+            "host={host} dbname=reports user={user} password={password}",
+            "jdbc:postgresql://{host}/{database}?user={user}&password={password}&tcpKeepAlive=true",
+            "{name: SCHEMA_URL}",
+        ],
+    );
+    assert!(!shell.read(OVERLAY).contains("SMTP_USER"));
+}
+
+#[test]
+fn no_value_of_a_secret_is_written_or_guessed() {
+    let secret = "---\n{apiVersion: v1, kind: Secret, metadata: {name: login}, stringData: \
+                  {PGDATABASE: hunter2, QUEUE_URL: 'postgres://queue:hunter2@spilo/queue'}}";
+    let manifests = SOURCES.replace("worker:1", "worker:1\n          envFrom: [{secretRef: {name: login}}]") + secret;
+    import(&manifests, "replace <bucket>, <database> in").assert_contains(
+        OVERLAY,
+        &["PGDATABASE in the Secret login", "cannot rewrite `QUEUE_URL`"],
+    );
+}
+
+#[test]
+fn timescaledb_gets_a_reason_instead_of_a_proposal() {
+    let manifests = SOURCES.replace("bitnami/postgresql:15.3.0", "timescale/timescaledb:2.17.0-pg16");
+    let shell = import(&manifests, "stores.chart: it runs TimescaleDB");
+    assert!(!shell.read(OVERLAY).contains("pg-chart"));
+}
+
+#[test]
+fn an_existing_overlay_stays() {
+    let shell = Shell::new();
+    shell.write("in.yaml", SOURCES);
+    shell.write(OVERLAY, "mine");
+    shell.run(IMPORT).exits(0).prints("exists already");
+    assert_eq!(shell.read(OVERLAY), "mine");
+    shell.assert_contains("b.yaml", &["# kind: Overlay"]);
+}
