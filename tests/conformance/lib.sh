@@ -51,6 +51,8 @@ EXPORTERS_DIR=$CACHE/exporters-$(fingerprint "$LAB/exporters/go.mod")
 VALKEY_DIR=$CACHE/valkey-${VALKEY_VERSIONS// /-}
 # shellcheck disable=SC2034
 HELM_DIR=$CACHE/helm-${HELM_VERSIONS// /-}
+# shellcheck disable=SC2034
+POSTGRESQL_DIR=$CACHE/postgresql-$POSTGRESQL_VERSION
 PGBACKREST_EXPORTER_DIR=$CACHE/pgbackrest-exporter-$PGBACKREST_EXPORTER_VERSION
 ACTIONLINT_DIR=$CACHE/actionlint-$ACTIONLINT_VERSION
 # shellcheck disable=SC2034
@@ -69,7 +71,7 @@ MACHINE_DIR=$CACHE/machine-$(fingerprint "$LAB/machine-image") ANSIBLE_VENV=$CAC
 # tests/run names a run's parts in HAGEN_PARTS. The others are hidden, so a full cache behaves like a fresh one.
 for entry in controlplane:CONTROLPLANE_DIR kwok:KWOK_DIR crds:CRDS_DIR kubestate:KUBE_STATE_DIR flux:FLUX_DIR helm:HELM_DIR \
     promtool:PROMTOOL_DIR amtool:AMTOOL_DIR blackbox:BLACKBOX_DIR exporters:{EXPORTERS,PGBACKREST_EXPORTER}_DIR grafana:GRAFANA_DIR \
-    cnpg:{CNPG,CNPG_BARMAN}_DIR cnpg_oldest:CNPG_OLDEST_DIR \
+    cnpg:{CNPG,CNPG_BARMAN}_DIR cnpg_oldest:CNPG_OLDEST_DIR postgresql:POSTGRESQL_DIR \
     barman:BARMAN_VENV pgbouncer:PGBOUNCER_DIR valkey:VALKEY_DIR terraform:{TERRAFORM,STANDINS}_DIR \
     machine:MACHINE_DIR ansible:ANSIBLE_VENV conftest:CONFTEST_DIR pipelines:{ACTIONLINT_DIR,PIPELINES_VENV} network:NETWORK_VENV; do
     [[ -z ${HAGEN_PARTS:-} || " $HAGEN_PARTS " == *" ${entry%:*} "* ]] || printf -v "${entry#*:}" %s "/undeclared-part/${entry%:*}"

@@ -33,6 +33,7 @@ class Region(regions.Region):
 
     machines, follower = OperatorMachines, OperatorNodes
     postgres = POSTGRES
+    owner = SYSTEM
 
     def controllers(self):
         self.kubelet.warm = self.lab.scratch / "warm"
@@ -48,7 +49,7 @@ class Region(regions.Region):
         for name, data in wanted.items():
             kind = "Opaque"
             if "username" in data:
-                kind, data["username"] = "kubernetes.io/basic-auth", "replicator" if name.endswith("-replicator") else SYSTEM
+                kind, data["username"] = "kubernetes.io/basic-auth", "replicator" if name.endswith("-replicator") else self.owner
             if "tls.crt" in data:
                 stem = name.removesuffix("-tls").removesuffix("-pgbackrest")
                 hosts = [stem, f"{stem}-rw", f"{stem}-pool", f"*.{self.name}.{SYSTEM}.{ZONE}"]

@@ -1,0 +1,1 @@
+CREATE FUNCTION set_user(text) RETURNS text LANGUAGE sql RETURN 'OK';
