@@ -81,7 +81,7 @@ impl Resolver<'_> {
             None => refuse(
                 source_field(cluster),
                 "the new cluster has no backups, so the migrated data would have none",
-                "add `backup` to the cluster, as in `backup: {full: \"0 2 * * *\", to: [backup.NAME]}`",
+                "give the cluster backups, as in `backup: {full: \"0 2 * * *\", to: [backup.NAME]}`",
             ),
             Some(backup) if backup.restore_generation.is_some() && !has_recovered => refuse(
                 at.key("backup").key("restoreGeneration"),
