@@ -79,7 +79,7 @@ fn run_undo_commands(store: &JournalStore<'_>, print: &mut dyn FnMut(&str)) -> R
         print(&format!("Running: {}", command.shell_line()));
         match store.executor.script_output(command) {
             Ok(output) => output.lines().for_each(&mut *print),
-            // The script has dropped the copy, so the attempt is over. The tool may be out of hagen's reach for good.
+            // The script has dropped the copy, so the attempt is over. hagen may never be able to reach the tool.
             Err(why) if step.id.kind() == Some(StepKind::GitopsHold) => {
                 store.log("", JournalEvent::Aborted, "").map_err(Denied::Unreachable)?;
                 let _ = store.sync();
