@@ -99,3 +99,11 @@ fn faults_of_the_block_are_reported_at_their_lines_and_still_render() {
     }
     run("render --stdout", overlay).exits(0);
 }
+
+#[test]
+fn the_fix_of_a_five_field_schedule_keeps_the_backup_daily() {
+    for written in ["0 3 * * *", "0 0 3 * *"] {
+        let fields = format!("kubernetes: {{scheduledBackup: {{spec: {{schedule: '{written}'}}}}}}");
+        run("check", &cluster(&fields)).prints("set it to `0 0 3 * * *`");
+    }
+}

@@ -65,15 +65,7 @@ fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
     match fields.len() {
         _ if has_template_marker(schedule.value) => None,
         _ if schedule.value.starts_with('@') => check_strictly(schedule, DAILY),
-        5 => Some(
-            RULE.finding(
-                schedule.place(),
-                "the backup schedule has five fields, but CloudNativePG reads six",
-            )
-            .label("the first field is read as seconds")
-            .because("the hour is read as the minute, so a daily backup runs every hour (F-CN-121)")
-            .fix(format!("set it to `0 {}`", schedule.value.escape_debug())),
-        ),
+        5 => Some(five_field_finding(schedule, &fields)),
         6 => check_strictly(schedule.with(&*fields[1..].join(" ")), DAILY),
         count => Some(invalid_finding(
             schedule,
@@ -81,6 +73,27 @@ fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
             DAILY,
         )),
     }
+}
+
+fn five_field_finding(schedule: Stated<&str>, fields: &[&str]) -> Diagnostic {
+    let written = schedule.value.escape_debug();
+    let finding = RULE
+        .finding(
+            schedule.place(),
+            "the backup schedule has five fields, but CloudNativePG reads six",
+        )
+        .label("the first field is read as seconds");
+    // `0 0 3 * *` runs daily, as its author probably meant. A further field in front would make it monthly.
+    if let [_, _, hour, "*", "*"] = fields
+        && hour.parse::<u8>().is_ok_and(|hour| hour < 24)
+    {
+        return finding
+            .because("the third field is read as the hour, so the backup runs daily and not monthly (F-CN-121)")
+            .fix(format!("set it to `{written} *`, which keeps these times"));
+    }
+    finding
+        .because("the hour is read as the minute, so a daily backup runs every hour (F-CN-121)")
+        .fix(format!("set it to `0 {written}`"))
 }
 
 fn check_strictly(schedule: Stated<&str>, daily: &str) -> Option<Diagnostic> {
