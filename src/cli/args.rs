@@ -1,6 +1,8 @@
 //! The command-line arguments.
 
 pub(crate) mod assess;
+pub(crate) mod build;
+pub(crate) mod charts;
 mod check;
 mod examples;
 pub(crate) mod graph;
@@ -102,6 +104,12 @@ pub enum Command {
     /// Exit status: 0 all objectives are met; 1 an objective is missed or cannot be evaluated, or the blueprint is invalid;
     /// 2 an error, such as a wrong argument.
     Assess(assess::Assess),
+    /// List or download the remote Helm charts that `--build` needs for a Flux or Argo CD repository.
+    ///
+    /// hagen prints a `helm pull` for each chart that the directory lacks, and uses the network only with `--pull`.
+    ///
+    /// Exit status: 0 success; 1 a chart is still missing after `--pull`; 2 an error, such as a wrong argument.
+    Charts(charts::ChartsArgs),
     /// List the rules of `check`.
     Rules(Rules),
     /// Test your own rules (Rego policies).

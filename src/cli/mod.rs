@@ -2,6 +2,7 @@
 
 mod args;
 mod build;
+mod build_progress;
 mod catalog;
 mod chart_settings;
 mod commands;
@@ -35,6 +36,12 @@ pub struct Failure {
     pub message: String,
     /// A suggested next step.
     pub hint: Option<String>,
+}
+
+impl From<crate::build::BuildError> for Failure {
+    fn from(error: crate::build::BuildError) -> Self {
+        Self::new(crate::report::one_line(&error.why)).hint(crate::report::one_line(&error.hint))
+    }
 }
 
 impl Failure {

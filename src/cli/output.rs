@@ -45,6 +45,10 @@ impl Console {
         if self.verbose { Places::All } else { Places::Few }
     }
 
+    pub(crate) const fn is_quiet(&self) -> bool {
+        self.quiet
+    }
+
     /// Whether something could not be written.
     pub(crate) const fn has_failed(&self) -> bool {
         self.failed

@@ -6,6 +6,7 @@ pub mod bounded;
 pub mod clock;
 pub mod memory;
 pub mod os;
+pub(crate) mod paths;
 #[cfg(feature = "live")]
 pub(crate) mod process;
 

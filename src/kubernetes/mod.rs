@@ -2,6 +2,7 @@
 
 pub(crate) mod cloudnative_defaults;
 pub(crate) mod cloudnative_instances;
+pub(crate) mod deployers;
 pub(crate) mod external_dns;
 pub(crate) mod fields;
 pub(crate) mod kinds;

@@ -1,6 +1,6 @@
 //! Addresses and names as people type them in commands.
 
-use std::borrow::Cow;
+pub(crate) use crate::knowledge::shell::shell_word;
 
 /// `host:port`, with brackets around an IPv6 address.
 pub(crate) fn host_port(host: &str, port: u16) -> String {
@@ -9,15 +9,6 @@ pub(crate) fn host_port(host: &str, port: u16) -> String {
     } else {
         format!("{host}:{port}")
     }
-}
-
-/// One word of a shell command, in quotes where it needs them.
-pub(crate) fn shell_word(text: &str) -> Cow<'_, str> {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@%+=,".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
-        return text.into();
-    }
-    format!("'{}'", text.replace('\'', "'\\''")).into()
 }
 
 /// Quotes a shell word for Markdown, where a backtick could end the code block.

@@ -18,6 +18,8 @@ pub(crate) struct LocatedGap {
     pub file: String,
     pub line: usize,
     pub subject: String,
+    /// A next step that is more precise than that of the reason.
+    pub own_step: Option<String>,
 }
 
 impl LocatedGap {
@@ -30,6 +32,7 @@ impl LocatedGap {
                 file: source.name.clone(),
                 line,
                 subject: gap.subject.clone(),
+                own_step: gap.own_step.as_deref().map(one_line),
             })
         };
         let mut located: Vec<Self> = gaps.iter().filter_map(locate).collect();
@@ -47,19 +50,29 @@ impl LocatedGap {
         self.reason.title(&self.subject)
     }
 
-    /// The title and the next step.
-    pub(super) fn message(&self) -> String {
-        format!("{}; {}", self.title(), self.reason.next_step())
+    pub(super) fn next_step(&self) -> &str {
+        self.own_step.as_deref().unwrap_or(self.reason.next_step())
     }
 
-    fn describe(&self) -> String {
+    /// The title and the next step.
+    pub(super) fn message(&self) -> String {
+        format!("{}; {}", self.title(), self.next_step())
+    }
+
+    /// The place and the subject, with the next step if it differs from that of the group.
+    fn describe(&self, group_step: &str) -> String {
         let line = if self.line > 1 {
             format!(":{}", self.line)
         } else {
             String::new()
         };
         let separator = if self.subject.is_empty() { "" } else { ": " };
-        one_line(&format!("{}{line}{separator}{}", self.file, self.subject))
+        let place = one_line(&format!("{}{line}{separator}{}", self.file, self.subject));
+        if self.next_step() == group_step {
+            place
+        } else {
+            format!("{place}; {}", self.next_step())
+        }
     }
 }
 
@@ -73,6 +86,16 @@ impl GapGroup<'_> {
     /// `2 Helm charts`.
     pub(super) fn heading(&self) -> String {
         format!("{} {}", self.all.len(), self.first.reason.noun(self.all.len()))
+    }
+
+    /// The next step that all gaps share, or else that of their reason.
+    pub(super) fn next_step(&self) -> &str {
+        let step = self.first.next_step();
+        if self.all.iter().all(|gap| gap.next_step() == step) {
+            step
+        } else {
+            self.first.reason.next_step()
+        }
     }
 
     /// The places. A short list begins with one of each subject, so that a frequent kind hides no other.
@@ -93,7 +116,8 @@ impl GapGroup<'_> {
         }
         let left = self.all.len() - shown.len();
         let more = (left > 0).then(|| format!("and {left} more (`--verbose` names them)"));
-        shown.into_iter().map(LocatedGap::describe).chain(more).collect()
+        let step = self.next_step();
+        shown.into_iter().map(|gap| gap.describe(step)).chain(more).collect()
     }
 
     /// The whole group in one line.
@@ -102,7 +126,7 @@ impl GapGroup<'_> {
             "not checked: {} ({}); {}",
             self.heading(),
             self.lines(places).join(", "),
-            self.first.reason.next_step()
+            self.next_step()
         )
     }
 }
@@ -128,7 +152,9 @@ pub(super) fn distinct_gaps(gaps: &[LocatedGap]) -> Vec<&LocatedGap> {
 
 /// `not checked: 2 objects, 1 Helm chart`.
 pub(crate) fn summarize_gaps(gaps: &[LocatedGap]) -> Option<String> {
-    let headings: Vec<String> = group_gaps(gaps).map(|group| group.heading()).collect();
+    // Reasons of the same name differ only in their next step, which a summary does not show.
+    let chunks = gaps.chunk_by(|gap, next| gap.reason.name() == next.reason.name());
+    let headings: Vec<String> = chunks.map(|all| GapGroup { first: &all[0], all }.heading()).collect();
     (!gaps.is_empty()).then(|| format!("not checked: {}", headings.join(", ")))
 }
 
@@ -137,7 +163,7 @@ pub(crate) fn list_gaps(gaps: &[LocatedGap], places: Places) -> String {
     let mut out = String::new();
     for group in group_gaps(gaps) {
         let lines = group.lines(places).join("\n  - ");
-        let next = group.first.reason.next_step();
+        let next = group.next_step();
         let _ = write!(
             out,
             "not checked: {}\n  - {lines}\n  = help: {next}\n\n",

@@ -200,7 +200,7 @@ pub(crate) fn render<'a>(
         subject: &gap.subject,
         file: &gap.file,
         line: gap.line,
-        next: gap.reason.next_step(),
+        next: gap.next_step(),
     });
     let more = more.into_iter().collect();
     let report = Report {

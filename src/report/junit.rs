@@ -62,7 +62,7 @@ fn write_gaps(out: &mut String, gaps: &[&LocatedGap]) {
     for gap in gaps {
         let file = escaped(&gap.file);
         let title = escaped(&gap.title());
-        let next = escaped(gap.reason.next_step());
+        let next = escaped(gap.next_step());
         let _ = writeln!(
             out,
             "    <testcase classname=\"not-judged\" name=\"{file}: {title}\" file=\"{file}\" line=\"{}\">\

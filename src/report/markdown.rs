@@ -67,7 +67,12 @@ fn render_gaps(gaps: &[LocatedGap], places: Places) -> impl Iterator<Item = Stri
         let lines: Vec<String> = group.lines(places).iter().map(|line| escape_text(line)).collect();
         let heading = group.heading();
         let lines = lines.join("\n- ");
-        let next = group.first.reason.next_step();
+        // The step of a single gap may quote the files.
+        let next = if group.first.own_step.is_some() {
+            escape_text(group.next_step())
+        } else {
+            group.next_step().to_owned()
+        };
         format!("\n<details><summary>not checked: {heading}</summary>\n\n- {lines}\n\n**Next**: {next}\n\n</details>\n")
     })
 }

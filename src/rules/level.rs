@@ -11,7 +11,7 @@ pub(super) fn lower(found: &mut Diagnostic, level: Level, reason: &str) {
 }
 
 /// States why the files do not prove a finding. An error becomes a warning, and other levels stay.
-pub(super) fn mark_doubted(found: &mut Diagnostic, reason: &str) {
+pub(crate) fn mark_doubted(found: &mut Diagnostic, reason: &str) {
     if found.level == Level::Error {
         lower(found, Level::Warning, reason);
     } else {

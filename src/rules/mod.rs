@@ -8,7 +8,7 @@ mod adopted;
 pub mod baseline;
 pub mod elsewhere;
 mod evidence;
-mod level;
+pub(crate) mod level;
 mod merged_clusters;
 pub mod policy;
 mod rego_ids;

@@ -285,9 +285,7 @@ fn an_application_whose_path_is_missing_is_not_judged() {
             "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n---\n",
         );
         shell.write(file, application);
-        check(&shell, "--build --files apps")
-            .exits(0)
-            .prints("1 Application with a missing path");
+        check(&shell, "--build --files apps").exits(0).prints("1 missing path");
         check(&shell, "--build --files apps --require-coverage")
             .exits(1)
             .prints("BP592");

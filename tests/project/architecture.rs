@@ -89,7 +89,7 @@ fn the_table_names_no_use_that_nobody_makes() {
 }
 
 #[test]
-fn files_are_touched_by_env_state_and_the_command_line_only() {
+fn files_are_touched_by_env_state_build_and_the_command_line_only() {
     let touching = |code: &str| {
         ["std::fs", "std::process", "walkdir::"]
             .iter()
@@ -98,7 +98,7 @@ fn files_are_touched_by_env_state_and_the_command_line_only() {
     let all = sources();
     let others = all
         .iter()
-        .filter(|(module, _, code)| !matches!(module.as_str(), "env" | "state" | "cli") && touching(code));
+        .filter(|(module, _, code)| !matches!(module.as_str(), "env" | "state" | "build" | "cli") && touching(code));
     let others: Vec<&str> = others.map(|(_, path, _)| path.as_str()).collect();
     assert!(others.is_empty(), "{others:?}");
 }

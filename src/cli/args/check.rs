@@ -52,8 +52,15 @@ pub struct Check {
     /// check their output. A build gets no downloads, plugins, credentials or files outside the repository.
     #[arg(long, conflicts_with_all = ["blueprint", "environment"])]
     pub build: bool,
-    /// The time limit of each run of those programs: seconds, or a duration such as `2m`.
-    #[arg(long, value_name = "SECONDS", default_value_t = 60, requires = "build")]
+    /// The directory from which Flux or Argo CD syncs a cluster. hagen builds everything that it deploys, and checks those objects
+    /// together. Repeat the flag for each cluster. Default: `entries` in `.hagen.yaml`. See docs/gitops.md.
+    #[arg(long = "entry", value_name = "DIR", requires = "build", conflicts_with_all = ["blueprint", "environment"])]
+    pub(crate) entries: Vec<PathBuf>,
+    /// The directory with local copies of remote Helm charts. `hagen charts` fills it.
+    #[arg(long = "charts", value_name = "DIR", requires = "build", conflicts_with_all = ["blueprint", "environment"])]
+    pub(crate) chart_directory: Option<PathBuf>,
+    /// The time limit of each run of Kustomize or Helm: seconds, or a duration such as `2m`.
+    #[arg(long, value_name = "SECONDS", default_value_t = super::build::DEFAULT_BUILD_SECONDS, requires = "build")]
     #[arg(value_parser = super::parse_seconds)]
     pub build_timeout: u64,
     /// The charts and values that the configuration names.

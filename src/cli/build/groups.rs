@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::job::BuildOutput;
+use crate::build::BuildOutput;
 use crate::scan::objects::{all_objects, text_at};
 
 /// Each group judges the common builds again, so builds beyond this many groups stand alone.
@@ -19,7 +19,9 @@ pub(super) struct BuildGroups {
 }
 
 /// Builds with a common source are alternatives. Directories of the same name pair them up, as without `--build`.
-pub(super) fn group_builds(outputs: &[BuildOutput]) -> BuildGroups {
+///
+/// The first `of_entries` outputs have their own environments. They join a group only if they have no alternative.
+pub(super) fn group_builds(outputs: &[BuildOutput], of_entries: usize) -> BuildGroups {
     let mut uses: BTreeMap<u32, usize> = BTreeMap::new();
     for file in outputs.iter().flat_map(|output| &output.replaced) {
         *uses.entry(*file).or_default() += 1;
@@ -33,9 +35,14 @@ pub(super) fn group_builds(outputs: &[BuildOutput]) -> BuildGroups {
             .first()
             .and_then(|source| source.name.rsplit('/').nth(1))
             .unwrap_or_default();
-        if lacks_namespace(output) {
+        let is_common = output.replaced.iter().all(|file| uses[file] == 1);
+        if at < of_entries {
+            groups
+                .common
+                .extend((is_common && !lacks_namespace(output)).then_some(at));
+        } else if lacks_namespace(output) {
             groups.alone.push(at);
-        } else if output.replaced.iter().all(|file| uses[file] == 1) {
+        } else if is_common {
             groups.common.push(at);
         } else if let Some((_, sources, members)) = environments
             .iter_mut()
@@ -50,7 +57,7 @@ pub(super) fn group_builds(outputs: &[BuildOutput]) -> BuildGroups {
         }
     }
     groups.environments = environments.into_iter().map(|(.., members)| members).collect();
-    if groups.environments.is_empty() && !groups.common.is_empty() {
+    if groups.environments.is_empty() && groups.common.iter().any(|at| *at >= of_entries) {
         groups.environments.push(Vec::new());
     }
     groups

@@ -1,24 +1,18 @@
-//! `hagen check --build`: runs Kustomize and Helm on an untrusted repository, and reports findings at their sources.
+//! `hagen check --build`: chooses the builds, and reports the findings in their outputs at the sources.
 //!
-//! `targets` decides what to build. `kustomize` and `helm` copy the files of a build out of `repository`, and `program`
-//! runs on that copy. `judge` checks the outputs in their `groups`, and the two traces find the lines behind them.
+//! `entries` builds what each cluster deploys, and `targets` decides what else to build. `judge` checks the outputs of
+//! a cluster together, and the other outputs in their `groups`.
 
-mod chart_trace;
-mod field;
+mod entries;
+mod gaps;
 mod groups;
-mod helm;
-mod job;
 mod judge;
-mod kustomize;
-mod overlay_trace;
-mod program;
 mod releases;
-mod repository;
 mod results;
-mod secrets;
-mod stable;
 mod targets;
+mod unknown_values;
 
-pub(crate) use repository::FormerFiles;
 pub(crate) use results::{BuildResults, is_build_failure, take_known_failures};
 pub(crate) use targets::build_all;
+
+pub(crate) use crate::build::FormerFiles;

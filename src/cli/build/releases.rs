@@ -1,30 +1,26 @@
-//! Reads how a local chart is installed: from `.hagen.yaml`, a Flux HelmRelease or an Argo CD Application.
+//! The releases that `check --build` renders without an entry: from `.hagen.yaml`, a HelmRelease or an Application.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use super::repository::{BuildRepository, display_name};
+use crate::build::release::{ChartLocation, ChartRelease, ValuesLayer};
+use crate::build::repository::{BuildRepository, directory_of, display_name};
+use crate::build::secrets::all_texts;
+use crate::build::{ReferencedObjects, find_lone_release};
 use crate::cli::chart_settings::ChartSettings;
 use crate::cli::paths;
 use crate::diagnostics::gap::{CoverageGap, GapReason};
-use crate::document::{Node, Span};
+use crate::document::{Node, Span, plain};
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::FileSet;
-use crate::scan::objects::{list_at, node_at, text_at};
+use crate::scan::objects::{list_at, node_at};
 
-/// A chart with one set of values.
-#[derive(Default)]
-pub(super) struct ChartRelease {
+pub(super) struct CheckedRelease {
+    pub release: ChartRelease,
+    /// The directory of a local chart, or else of the object that installs the chart.
     pub directory: PathBuf,
     /// The name of the build in reports.
     pub label: String,
-    pub name: Option<String>,
-    /// Options of `helm template`, each as `--option=value`.
-    pub options: Vec<String>,
-    /// The values files: the directory that each is relative to, and its path as written.
-    pub files: Vec<(PathBuf, String)>,
-    /// A map, or a text that holds one.
-    pub values: Option<Node>,
     /// The name of the object that installs the chart.
     pub declared_at: Option<Span>,
     /// The sources that this object is made from.
@@ -35,148 +31,108 @@ pub(super) struct ChartRelease {
     pub defaults_of: Option<PathBuf>,
 }
 
-impl ChartRelease {
+impl CheckedRelease {
     pub(super) fn with_defaults(directory: &Path) -> Self {
         Self {
+            release: ChartRelease::new(ChartLocation::Local(directory.to_path_buf())),
             directory: directory.to_path_buf(),
             label: display_name(directory),
-            ..Self::default()
+            declared_at: None,
+            declared_by: BTreeSet::new(),
+            lineage: Vec::new(),
+            defaults_of: None,
         }
     }
 
     pub(super) fn from_settings(settings: &ChartSettings) -> Self {
-        let mut release = Self::with_defaults(&paths::normalize(&settings.directory.join(&settings.path)));
+        let mut checked = Self::with_defaults(&paths::normalize(&settings.directory.join(&settings.path)));
         if !settings.values.is_empty() {
-            release.label += &format!(" with {}", settings.values.join(" + "));
+            checked.label += &format!(" with {}", settings.values.join(" + "));
         }
+        let release = &mut checked.release;
         release.name.clone_from(&settings.release);
-        release.files = settings
+        release.values = settings
             .values
             .iter()
-            .map(|file| (settings.directory.clone(), file.clone()))
+            .map(|file| ValuesLayer::file(&settings.directory, file))
             .collect();
         release.add_options("namespace", settings.namespace.as_deref());
         release.add_options("kube-version", settings.kube_version.as_deref());
         release.add_options("api-versions", settings.api_versions.iter().map(String::as_str));
-        release
+        checked
     }
 
-    /// `None` unless the object installs a chart of this repository, and the files determine the result.
-    pub(super) fn from_object(repository: &BuildRepository, object: &Node) -> Option<Self> {
-        let kind = text_at(object, &["kind"])?;
+    /// `None` unless the files determine the result. A remote chart also needs `sources`, which `--charts` provides.
+    pub(super) fn from_object(
+        repository: &mut BuildRepository,
+        sources: Option<&ReferencedObjects>,
+        files: &FileSet,
+        object: &Node,
+    ) -> Option<Self> {
         let name = node_at(object, &["metadata", "name"])?;
-        let mut release = match (text_at(object, &["apiVersion"])?.split_once('/')?.0, kind) {
-            ("helm.toolkit.fluxcd.io", "HelmRelease") => Self::from_flux(repository, object)?,
-            ("argoproj.io", "Application") => Self::from_argo(repository, object.get("spec")?)?,
-            _ => return None,
-        };
-        release.declared_at = Some(name.span);
-        let name = text_at(name, &[])?;
-        release.label += &format!(" for {kind} {name}");
-        release.name.get_or_insert_with(|| name.to_owned());
-        Some(release)
-    }
-
-    fn at_path(repository: &BuildRepository, path: &str) -> Option<Self> {
-        let directory = repository.resolve(&repository.top, path, Span::default()).ok()?;
-        repository
-            .is_file(&directory.join("Chart.yaml"))
-            .then(|| Self::with_defaults(&directory))
-    }
-
-    fn from_flux(repository: &BuildRepository, object: &Node) -> Option<Self> {
-        let spec = object.get("spec")?;
-        let chart = node_at(object, &["spec", "chart", "spec"])?;
-        let needs_more = list_at(spec, &["valuesFrom"])
-            .chain(list_at(spec, &["postRenderers"]))
-            .next()
-            .is_some();
-        if needs_more || text_at(chart, &["sourceRef", "kind"])? != "GitRepository" {
-            return None;
-        }
-        let mut release = Self::at_path(repository, text_at(chart, &["chart"])?)?;
-        let target = text_at(spec, &["targetNamespace"]);
-        let name = text_at(object, &["metadata", "name"])?;
-        let default_name = target.map(|target| format!("{target}-{name}"));
-        release.name = text_at(spec, &["releaseName"]).map(str::to_owned).or(default_name);
-        release.add_options(
-            "namespace",
-            target.or_else(|| text_at(object, &["metadata", "namespace"])),
-        );
-        release.files = texts_at(chart, "valuesFiles")
-            .map(|file| (repository.top.clone(), file.to_owned()))
-            .collect();
-        release.drop_missing_files(repository, chart.get("ignoreMissingValuesFiles"));
-        release.values = spec.get("values").cloned();
-        Some(release)
-    }
-
-    fn from_argo(repository: &BuildRepository, spec: &Node) -> Option<Self> {
-        let sources = list_at(spec, &["sources"]).chain(spec.get("source"));
-        let mut deployed = sources.filter(|source| source.get("path").or_else(|| source.get("chart")).is_some());
-        let source = deployed.next()?;
-        if deployed.next().is_some() {
-            return None;
-        }
-        if source
-            .get("plugin")
-            .or_else(|| node_at(source, &["helm", "fileParameters"]))
-            .is_some()
-        {
-            return None;
-        }
-        let mut release = Self::at_path(repository, text_at(source, &["path"])?)?;
-        release.add_options("namespace", text_at(spec, &["destination", "namespace"]));
-        let Some(helm) = source.get("helm") else {
-            return Some(release);
-        };
-        release.name = text_at(helm, &["releaseName"]).map(str::to_owned);
-        release.add_options("kube-version", text_at(helm, &["kubeVersion"]));
-        release.add_options("api-versions", texts_at(helm, "apiVersions"));
-        for file in texts_at(helm, "valueFiles") {
-            release.files.push(match file.split_once('/') {
-                Some(("", rest)) => (repository.top.clone(), rest.to_owned()),
-                Some((reference, rest)) if reference.starts_with('$') => {
-                    let other =
-                        list_at(spec, &["sources"]).find(|other| text_at(other, &["ref"]) == reference.get(1..));
-                    other.filter(|other| text_at(other, &["repoURL"]) == text_at(source, &["repoURL"]))?;
-                    (repository.top.clone(), rest.to_owned())
+        let release = find_lone_release(repository, sources.unwrap_or(&ReferencedObjects::default()), object)?;
+        let mut checked = match &release.chart {
+            ChartLocation::Local(directory) => Self::with_defaults(directory),
+            ChartLocation::Remote(_) if sources.is_none() || has_variable(object) => return None,
+            ChartLocation::Remote(chart) => {
+                let file = paths::normalize(Path::new(&files.sources[object.span.file as usize].name));
+                Self {
+                    label: chart.name.clone(),
+                    ..Self::with_defaults(directory_of(&file))
                 }
-                _ => (release.directory.clone(), file.to_owned()),
-            });
-        }
-        release.drop_missing_files(repository, helm.get("ignoreMissingValueFiles"));
-        release.values = helm.get("valuesObject").or_else(|| helm.get("values")).cloned();
-        for parameter in list_at(helm, &["parameters"]) {
-            let option = if text_at(parameter, &["forceString"]) == Some("true") {
-                "set-string"
-            } else {
-                "set"
-            };
-            let value = text_at(parameter, &["value"]).unwrap_or_default();
-            let value = if value.starts_with('{') {
-                value.to_owned()
-            } else {
-                value.replace(',', "\\,")
-            };
-            release
-                .options
-                .push(format!("--{option}={}={value}", text_at(parameter, &["name"])?));
-        }
-        Some(release)
+            }
+        };
+        checked.release = release;
+        checked.declared_at = Some(name.span);
+        checked.label += &format!(" for {} {}", object.text("kind"), name.string()?);
+        Some(checked)
     }
 
-    fn add_options<'a>(&mut self, option: &str, values: impl IntoIterator<Item = &'a str>) {
-        self.options
-            .extend(values.into_iter().map(|value| format!("--{option}={value}")));
+    /// Whether the chart or one of its values files is among the checked files.
+    pub(super) fn is_checked(&self, repository: &BuildRepository) -> bool {
+        let is_read = |layer: &ValuesLayer| match layer {
+            ValuesLayer::File { directory, written } => {
+                repository.has_read(&paths::normalize(&directory.join(written)))
+            }
+            ValuesLayer::InChart { .. } | ValuesLayer::Inline(_) => false,
+        };
+        repository.has_read(&self.directory.join("Chart.yaml")) || self.release.values.iter().any(is_read)
     }
+}
 
-    fn drop_missing_files(&mut self, repository: &BuildRepository, switch: Option<&Node>) {
-        if switch.and_then(|switch| text_at(switch, &[])) == Some("true") {
-            self.files
-                .retain(|(from, file)| file.contains("://") || repository.is_file(&from.join(file)));
+/// Whether a value of a HelmRelease is a variable of Flux. A chart would read `replicas: ${COUNT}` as 0.
+fn has_variable(release: &Node) -> bool {
+    all_texts(release.at("spec.values"))
+        .iter()
+        .any(|text| text.starts_with("${") && text.ends_with('}'))
+}
+
+/// The objects in which Flux finds the address of a remote chart.
+pub(super) fn chart_sources(files: &FileSet) -> impl Iterator<Item = &Node> {
+    ["HelmRepository", "OCIRepository", "HelmChart"]
+        .into_iter()
+        .flat_map(|kind| files.objects(kind))
+}
+
+/// Leaves out a source with different definitions, because only an entry shows which definition a release gets.
+pub(super) fn index_sources<'a>(objects: impl Iterator<Item = &'a Node>) -> ReferencedObjects {
+    let mut by_name: BTreeMap<[&str; 3], Vec<&Node>> = BTreeMap::new();
+    for object in objects {
+        let name = ["kind", "metadata.namespace", "metadata.name"].map(|path| object.text(path));
+        by_name.entry(name).or_default().push(object);
+    }
+    let chart_of =
+        |object: &Node| ["url", "ref", "chart", "version"].map(|key| plain::json(object.child("spec").child(key)));
+    let mut index = ReferencedObjects::default();
+    for definitions in by_name.values() {
+        if definitions
+            .iter()
+            .all(|other| chart_of(other) == chart_of(definitions[0]))
+        {
+            index.add(definitions[0].clone());
         }
     }
+    index
 }
 
 /// A gap for each path of an Application that is mistyped or in another repository. One with `helm` already has a gap.
@@ -199,8 +155,4 @@ pub(super) fn find_missing_paths(repository: &BuildRepository, files: &FileSet) 
         }
     }
     gaps
-}
-
-fn texts_at<'a>(node: &'a Node, key: &str) -> impl Iterator<Item = &'a str> + use<'a> {
-    list_at(node, &[key]).filter_map(|item| text_at(item, &[]))
 }

@@ -1,24 +1,27 @@
-//! Judges the output of builds, and puts its findings and gaps in the place of those of the raw sources.
+//! Judges the output of builds, and puts its findings in the place of those of the raw sources.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 
-use super::field::encloses;
-use super::job::BuildOutput;
-use super::judge::{judge_outputs, span_of, trace_findings};
-use super::secrets::{self, SecretMask};
+use super::judge::{BuildsToJudge, EntryEnvironment, judge_outputs, trace_findings};
+use crate::build::record::span_of;
+use crate::build::repository::is_refusal;
+use crate::build::secrets::{self, SecretMask};
+use crate::build::{BuildAssumption, BuildGap, BuildOutput};
 use crate::cli::excluded::Excluded;
 use crate::cli::output::Console;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::gap::{CoverageGap, GapReason};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::{Document, Source, Span};
+use crate::report::{Places, one_line};
+use crate::rules::level::mark_doubted;
 use crate::scan::FileSet;
-use crate::scan::coverage::find_gaps;
 use crate::scan::objects::all_objects;
 
 /// The most builds that one finding names.
 const MAX_NAMED_BUILDS: usize = 3;
+const MAX_SHOWN_ASSUMPTIONS: usize = 4;
 
 /// Whether a finding says that a build was refused or failed. No level or waiver hides such a finding.
 pub(crate) fn is_build_failure(finding: &Diagnostic) -> bool {
@@ -39,11 +42,19 @@ pub(crate) struct BuildResults {
     /// The files of the check, then those that only builds read.
     pub(super) sources: Vec<Source>,
     pub(super) outputs: Vec<BuildOutput>,
+    pub(super) environments: Vec<EntryEnvironment>,
+    /// The objects in those environments that the rules could not check.
+    pub(super) environment_gaps: Vec<CoverageGap>,
+    /// The outputs in which an unknown value may have changed any field.
+    pub(super) doubted: BTreeSet<usize>,
+    /// What the builds could not read.
+    pub(super) gaps: Vec<BuildGap>,
+    pub(super) assumptions: BTreeSet<BuildAssumption>,
     pub(super) failures: Vec<FailedBuild>,
     pub(super) replaced: BTreeSet<u32>,
     /// The sources of the builds that gave no output.
     pub(super) abandoned: BTreeSet<u32>,
-    /// The files that findings point at.
+    /// The files that findings and gaps point at.
     pub(super) shown: BTreeSet<u32>,
     /// The raw objects whose chart was built.
     pub(super) installed: BTreeSet<Span>,
@@ -68,7 +79,12 @@ impl BuildResults {
         self.outputs.push(output);
     }
 
-    pub(super) fn add_failure(&mut self, label: String, anchor: Span, used: BTreeSet<u32>, problem: Diagnostic) {
+    pub(super) fn add_failure(&mut self, label: String, anchor: Span, used: BTreeSet<u32>, mut problem: Diagnostic) {
+        if is_refusal(&problem) {
+            problem.fix = problem
+                .fix
+                .map(|fix| format!("{fix}, or skip this build with `exclude` in .hagen.yaml"));
+        }
         self.failures.push(FailedBuild {
             label,
             anchor,
@@ -78,7 +94,8 @@ impl BuildResults {
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.replaced.is_empty() && self.failures.is_empty()
+        let has_objects = self.outputs.iter().any(|output| !output.files.files.is_empty());
+        !has_objects && self.replaced.is_empty() && self.failures.is_empty() && self.gaps.is_empty()
     }
 
     pub(crate) fn failure_count(&self) -> usize {
@@ -152,11 +169,21 @@ impl BuildResults {
         };
         let is_shown = |place: &Place| !excluded.has(Path::new(&self.sources[span_of(place).file as usize].name));
         let mut merged = MergedFindings::default();
-        let judged = judge_outputs(&self.outputs, raw, &self.sources);
-        for (at, (output, mut findings)) in self.outputs.iter().zip(judged).enumerate() {
+        let builds = BuildsToJudge {
+            outputs: &self.outputs,
+            environments: &self.environments,
+            gaps: &self.gaps,
+            sources: &self.sources,
+        };
+        let judged = judge_outputs(&builds, raw);
+        self.environment_gaps = judged.gaps;
+        for (at, (output, mut findings)) in self.outputs.iter().zip(judged.findings).enumerate() {
             let own = [run_policies(&output.files)?, output.files.problems.clone()].concat();
             findings.extend(trace_findings(own, output, &self.sources));
             for finding in &mut findings {
+                if self.doubted.contains(&at) {
+                    mark_doubted(finding, "the chart has values that hagen cannot read");
+                }
                 prefer_shown_place(finding, is_shown);
                 let span = span_of(&finding.primary.place);
                 // The subject in a manifest is the same for all overlays, and in a baseline from before `--build`.
@@ -183,42 +210,20 @@ impl BuildResults {
             .iter()
             .flat_map(|finding| finding.related.iter().chain([&finding.primary]));
         self.shown = labels.map(|label| span_of(&label.place).file).collect();
+        self.shown.extend(self.gaps.iter().map(|gap| gap.span.file));
         Ok(())
     }
 
-    /// Replaces the gaps that builds have closed by those of their output.
-    pub(crate) fn replace_gaps(&self, gaps: &mut Vec<CoverageGap>) {
-        gaps.retain(|gap| !self.replaces(gap.span.file) && !is_installed(gap, &self.installed));
-        // These gaps advise `--build`. The error of the failed build says more.
-        let needs_build =
-            |gap: &CoverageGap| matches!(gap.reason, GapReason::Chart | GapReason::Patch | GapReason::Base);
-        gaps.retain(|gap| !(needs_build(gap) && self.abandoned.contains(&gap.span.file)));
-        let mut added = self.missing_paths.clone();
-        for output in self.outputs.iter().filter(|output| !output.files.files.is_empty()) {
-            let open = find_gaps(&output.files)
-                .into_iter()
-                .filter(|gap| !is_installed(gap, &output.installed));
-            added.extend(open.map(|gap| CoverageGap {
-                span: output.source_span(&self.sources, gap.span),
-                ..gap
-            }));
-        }
-        gaps.extend(added);
+    pub(super) fn find_touched_files(&self, touched: &[PathBuf]) -> BTreeSet<u32> {
+        let touched: HashSet<PathBuf> = touched.iter().map(|path| paths::normalize(path)).collect();
+        let is_touched = |file: &u32| paths::is_within(Path::new(&self.sources[*file as usize].name), &touched);
+        (0..self.sources.len() as u32).filter(is_touched).collect()
     }
 
     /// Takes out the findings of the builds that read a changed file, wherever they point, and all failures.
     pub(crate) fn take_touched(&self, touched: &[PathBuf], findings: &mut Vec<Diagnostic>) -> Vec<Diagnostic> {
-        let touched: HashSet<PathBuf> = touched.iter().map(|path| paths::normalize(path)).collect();
-        let files: Vec<bool> = self
-            .sources
-            .iter()
-            .map(|own| paths::is_within(Path::new(&own.name), &touched))
-            .collect();
-        let builds: Vec<bool> = self
-            .outputs
-            .iter()
-            .map(|own| own.used.iter().any(|at| files[*at as usize]))
-            .collect();
+        let files = self.find_touched_files(touched);
+        let builds: Vec<bool> = self.outputs.iter().map(|own| !own.used.is_disjoint(&files)).collect();
         let is_touched = |finding: &mut Diagnostic| {
             let mut causes = self.causes.get(&span_of(&finding.primary.place)).into_iter().flatten();
             is_build_failure(finding) || causes.any(|at| builds[*at])
@@ -226,25 +231,55 @@ impl BuildResults {
         findings.extract_if(.., is_touched).collect()
     }
 
-    /// Masks the values of Secrets in messages, and in the texts that excerpts come from.
-    pub(crate) fn hide_secrets(&self, document: &mut Document, findings: &mut [Diagnostic]) {
-        if self.secrets.is_empty() {
-            return;
-        }
+    /// The values that reports must mask.
+    fn secret_values(&self) -> impl Iterator<Item = &str> {
         // A user name in a Secret is often the name of the service, which every finding needs.
         let names: BTreeSet<&str> = self
             .outputs
             .iter()
             .flat_map(|own| secrets::object_names(&own.files))
             .collect();
-        let values = || {
-            self.secrets
-                .iter()
-                .map(String::as_str)
-                .filter(|value| !names.contains(value))
-        };
-        let whole = SecretMask::new(values());
-        let by_line = SecretMask::new(values().flat_map(str::lines));
+        self.secrets
+            .iter()
+            .map(String::as_str)
+            .filter(move |value| !names.contains(value))
+    }
+
+    /// A note for each assumption. Those that a short report has no room for are counted.
+    pub(crate) fn describe_assumptions(&self, places: Places) -> Vec<String> {
+        let mask = SecretMask::new(self.secret_values());
+        let mut seen = BTreeSet::new();
+        let mut notes = Vec::new();
+        for BuildAssumption { span, text } in self.assumptions.iter().filter(|own| seen.insert(&own.text)) {
+            let source = &self.sources[span.file as usize];
+            let line = source.position(span.start).line;
+            notes.push(one_line(&format!(
+                "assumption: {} ({}:{line})",
+                mask.hide(text),
+                source.name
+            )));
+        }
+        if places == Places::Few && notes.len() > MAX_SHOWN_ASSUMPTIONS {
+            let rest = notes.split_off(MAX_SHOWN_ASSUMPTIONS - 1);
+            notes.push(format!("and {} more assumptions (`--verbose` names them)", rest.len()));
+        }
+        notes
+    }
+
+    /// Masks the values of Secrets in messages, and in the texts that excerpts come from.
+    pub(crate) fn hide_secrets(&self, document: &mut Document, findings: &mut [Diagnostic], gaps: &mut [CoverageGap]) {
+        if self.secrets.is_empty() {
+            return;
+        }
+        let whole = SecretMask::new(self.secret_values());
+        let by_line = SecretMask::new(self.secret_values().flat_map(str::lines));
+        // Only the gaps of builds have a step of their own, and only they quote values.
+        for gap in gaps {
+            if let Some(step) = &mut gap.own_step {
+                *step = whole.hide(step);
+                gap.subject = whole.hide(&gap.subject);
+            }
+        }
         for source in &mut document.sources {
             *source = Source::new(std::mem::take(&mut source.name), by_line.hide(&source.text));
         }
@@ -325,12 +360,4 @@ fn prefer_shown_place(finding: &mut Diagnostic, is_shown: impl Fn(&Place) -> boo
     {
         std::mem::swap(other, &mut finding.primary);
     }
-}
-
-fn is_installed(gap: &CoverageGap, objects: &BTreeSet<Span>) -> bool {
-    gap.reason == GapReason::Release
-        && objects
-            .range(..=gap.span)
-            .next_back()
-            .is_some_and(|own| encloses(*own, gap.span))
 }

@@ -1,19 +1,24 @@
-//! Decides what to build, and runs it. Overlays come first, because their output may install charts.
+//! Decides what to build, and runs it. Entries come first, then overlays, because their output may install charts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
 
-use super::job::{BuildJob, BuildOutput, BuildTrace};
-use super::judge::span_of;
-use super::program::{BuildInput, BuildProgram};
-use super::releases::{ChartRelease, find_missing_paths};
-use super::repository::{BuildRepository, BuildResult, FormerFiles, directory_of, display_name, start_of};
+use super::entries::read_entry;
+use super::judge::count_entry_outputs;
+use super::releases::{CheckedRelease, chart_sources, find_missing_paths, index_sources};
 use super::results::{BuildResults, FailedBuild};
-use super::{helm, kustomize};
+use crate::build::job::CollectedJob;
+use crate::build::record::span_of;
+use crate::build::release::ValuesLayer;
+use crate::build::repository::{BuildRepository, FormerFiles, directory_of, display_name, is_refusal, start_of};
+use crate::build::runner::JobError;
+use crate::build::{BuildGap, BuildName, BuildOutput, BuildRunner, ChartDirectory, ReferencedObjects, helm, kustomize};
 use crate::cli::args::Check;
+use crate::cli::build_progress::ProgressLine;
 use crate::cli::{Failure, paths};
+use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Span};
 use crate::report::hash_parts;
 use crate::scan::{FileSet, map_spans};
@@ -23,13 +28,15 @@ const MAX_NESTING: usize = 4;
 /// The most releases of one such level.
 const MAX_NESTED_RELEASES: usize = 500;
 
-/// Builds the Kustomizations and charts among the files. `charts` are those whose templates were met, and `former`
-/// turns the checkout into an earlier revision.
+/// Builds the entries, and the other Kustomizations and charts among the files. `charts` are those whose templates
+/// were met, and `former` turns the checkout into an earlier revision.
 pub(crate) fn build_all<'a>(
     args: &Check,
     files: &FileSet,
     charts: impl Iterator<Item = &'a PathBuf>,
     former: Option<FormerFiles>,
+    runner: &BuildRunner,
+    mut progress: ProgressLine,
 ) -> Result<BuildResults, Failure> {
     if !args.build {
         return Ok(BuildResults::default());
@@ -42,31 +49,40 @@ pub(crate) fn build_all<'a>(
         ))
         .hint("correct its `path` under `charts` in .hagen.yaml"));
     }
+    let is_former = former.is_some();
     let mut repository = BuildRepository::new(&args.from, &files.sources, former.unwrap_or_default());
+    if let Some(directory) = &args.chart_directory {
+        repository.charts = ChartDirectory::open(directory)?;
+    }
     for chart in charts {
         let path = chart.join("Chart.yaml");
         let file = repository.source_index(&paths::normalize(&path));
         // The gap of the chart finds its source by this spelling.
         repository.sources[file as usize].name = path.display().to_string().replace(std::path::MAIN_SEPARATOR, "/");
     }
+
+    let mut results = BuildResults::default();
+    for path in BTreeSet::from_iter(args.entries.iter().map(|path| paths::normalize(path))) {
+        match read_entry(&mut repository, runner, &path, &mut progress) {
+            Ok(read) => results.add_entry(&path, read, &repository.sources, &args.excluded),
+            // The change may add or repair the entry.
+            Err(_) if is_former => {}
+            Err(failure) => return Err(failure),
+        }
+    }
+
+    let used = results.outputs.iter().flat_map(|output| &output.used);
     let mut queue = BuildQueue {
         args,
         repository,
+        runner,
+        reached: used.chain(&results.abandoned).copied().collect(),
+        chart_sources: None,
         jobs: Vec::new(),
-        results: BuildResults::default(),
+        results,
     };
-    for (path, file) in kustomize::find_top_level(&mut queue.repository, &args.excluded) {
-        let (input, trace) = kustomize::collect_overlay(&mut queue.repository, &path, file);
-        let directory = directory_of(&path);
-        queue.add_job(
-            display_name(directory),
-            directory,
-            start_of(file),
-            input,
-            trace.map(BuildTrace::Overlay),
-        );
-    }
-    queue.run_jobs(&[("kustomize", "build"), ("kubectl", "kustomize")])?;
+    queue.build_overlays()?;
+    queue.index_chart_sources(files);
     let releases = queue.find_releases(files);
     queue.build_releases(releases)?;
     queue.add_missing_paths(files);
@@ -106,73 +122,111 @@ fn identify_failure(repository: &BuildRepository, failure: &FailedBuild) -> Stri
 struct BuildQueue<'a> {
     args: &'a Check,
     repository: BuildRepository,
-    jobs: Vec<BuildJob>,
+    runner: &'a BuildRunner,
+    /// The files that an entry reads. They are not built a second time without their deployer.
+    reached: BTreeSet<u32>,
+    /// `None` without `--charts`.
+    chart_sources: Option<ReferencedObjects>,
+    jobs: Vec<(BuildName, CollectedJob)>,
     results: BuildResults,
 }
 
 impl BuildQueue<'_> {
-    fn add_job(&mut self, label: String, path: &Path, anchor: Span, input: BuildInput, trace: BuildResult<BuildTrace>) {
-        self.results.secrets.extend(input.secrets.iter().cloned());
-        match trace {
-            Ok(trace) => self.jobs.push(BuildJob {
-                label,
-                directory: display_name(path),
-                anchor,
-                input,
-                trace,
-            }),
-            Err(problem) => self.results.add_failure(label, anchor, input.used, *problem),
+    fn build_overlays(&mut self) -> Result<(), Failure> {
+        let reached = self.reached_paths();
+        let is_skipped = |path: &Path| self.args.excluded.has(path) || reached.contains(path);
+        for (path, file) in kustomize::find_top_level(&mut self.repository, is_skipped) {
+            let collected = kustomize::collect_overlay(&mut self.repository, &path, file);
+            let directory = directory_of(&path);
+            self.add_job(display_name(directory), directory, start_of(file), collected);
+        }
+        self.run_jobs()
+    }
+
+    fn reached_paths(&self) -> BTreeSet<PathBuf> {
+        let sources = self.reached.iter().map(|file| &self.repository.sources[*file as usize]);
+        sources
+            .map(|source| paths::normalize(Path::new(&source.name)))
+            .collect()
+    }
+
+    fn index_chart_sources(&mut self, files: &FileSet) {
+        if self.args.chart_directory.is_some() {
+            let raw = chart_sources(files).filter(|object| !self.results.replaced.contains(&object.span.file));
+            let built = self
+                .results
+                .outputs
+                .iter()
+                .flat_map(|output| chart_sources(&output.files));
+            self.chart_sources = Some(index_sources(raw.chain(built)));
         }
     }
 
-    fn add_release(&mut self, release: &ChartRelease) {
+    fn add_job(&mut self, label: String, path: &Path, anchor: Span, collected: CollectedJob) {
+        self.results.secrets.extend(collected.record.secrets.iter().cloned());
+        let directory = display_name(path);
+        self.jobs.push((
+            BuildName {
+                label,
+                directory,
+                anchor,
+            },
+            collected,
+        ));
+    }
+
+    fn add_release(&mut self, release: &CheckedRelease) {
         let path = release.directory.join("Chart.yaml");
         let anchor = release
             .declared_at
             .unwrap_or_else(|| start_of(self.repository.source_index(&path)));
-        let (mut input, trace) = helm::collect_release(&mut self.repository, release, anchor);
-        input.used.extend(&release.declared_by);
-        self.add_job(
-            release.label.clone(),
-            &release.directory,
-            anchor,
-            input,
-            trace.map(BuildTrace::Chart),
-        );
+        let mut collected = CollectedJob::from_release(&mut self.repository, &release.release, anchor);
+        collected.record.used.extend(&release.declared_by);
+        if let Err(problem) = &collected.job
+            && self.args.chart_directory.is_some()
+            && !collected.record.missing_charts.is_empty()
+        {
+            self.results.abandoned.extend(&collected.record.used);
+            return self.results.gaps.push(BuildGap {
+                used: collected.record.used,
+                ..BuildGap::from_problem(GapReason::MissingChart, problem)
+            });
+        }
+        self.add_job(release.label.clone(), &release.directory, anchor, collected);
     }
 
-    fn run_jobs(&mut self, programs: &[(&str, &'static str)]) -> Result<(), Failure> {
-        if self.jobs.is_empty() {
-            return Ok(());
-        }
-        let program = BuildProgram::find(programs, &self.repository)?;
-        let seconds = self.args.build_timeout;
+    fn run_jobs(&mut self) -> Result<(), Failure> {
         let jobs = std::mem::take(&mut self.jobs).into_par_iter();
-        let ended: Vec<_> = jobs
-            .map(|job| {
-                (
-                    job.label.clone(),
-                    job.anchor,
-                    job.input.used.clone(),
-                    job.run(&program, seconds),
-                )
-            })
-            .collect();
-        for (label, anchor, used, outcome) in ended {
+        let run = |(name, CollectedJob { record, job })| {
+            let outcome = job
+                .map_err(JobError::Failed)
+                .and_then(|job| self.runner.run(&self.repository, job, None));
+            (name, record, outcome)
+        };
+        for (name, mut record, outcome) in jobs.map(run).collect::<Vec<_>>() {
             match outcome {
-                Ok(output) => self.results.add_output(output),
-                Err(problem) => self.results.add_failure(label, anchor, used, *problem),
+                Ok(printed) => {
+                    self.results.gaps.append(&mut record.gaps);
+                    self.results.assumptions.extend(record.assumptions.drain(..));
+                    self.results
+                        .add_output(BuildOutput::from_printed(name, record, printed));
+                }
+                Err(JobError::Failed(problem)) => {
+                    self.results.add_failure(name.label, name.anchor, record.used, *problem);
+                }
+                Err(JobError::MissingProgram(error)) => return Err(error.into()),
+                Err(JobError::TooLate) => unreachable!("these jobs have no deadline"),
             }
         }
         Ok(())
     }
 
     /// Builds releases, and then the releases in their output.
-    fn build_releases(&mut self, mut level: Vec<ChartRelease>) -> Result<(), Failure> {
+    fn build_releases(&mut self, mut level: Vec<CheckedRelease>) -> Result<(), Failure> {
         let mut built = Vec::new();
         for depth in 0..=MAX_NESTING {
             level.iter().for_each(|release| self.add_release(release));
-            self.run_jobs(&[("helm", "template")])?;
+            self.run_jobs()?;
             let next = if depth < MAX_NESTING {
                 self.find_nested(&level)
             } else {
@@ -181,18 +235,22 @@ impl BuildQueue<'_> {
             built.extend(std::mem::replace(&mut level, next));
         }
         self.drop_unused_defaults(&built);
+        self.advise_values_files(&built);
         Ok(())
     }
 
-    fn find_nested(&mut self, parents: &[ChartRelease]) -> Vec<ChartRelease> {
+    fn find_nested(&mut self, parents: &[CheckedRelease]) -> Vec<CheckedRelease> {
         let parents = BTreeMap::from_iter(parents.iter().map(|parent| (&parent.label, parent)));
         let mut nested = Vec::new();
-        for output in &mut self.results.outputs {
+        for output in &mut self.results.outputs[count_entry_outputs(&self.results.environments)..] {
             let Some(parent) = parents.get(&output.label) else {
                 continue;
             };
             for object in release_objects(&output.files) {
-                let Some(mut release) = ChartRelease::from_object(&self.repository, object) else {
+                let sources = self.chart_sources.as_ref();
+                let Some(mut release) =
+                    CheckedRelease::from_object(&mut self.repository, sources, &output.files, object)
+                else {
                     continue;
                 };
                 let is_excluded = self.args.excluded.has(&release.directory.join("Chart.yaml"));
@@ -212,7 +270,7 @@ impl BuildQueue<'_> {
     }
 
     /// Nobody deploys the defaults of a chart that another one installs, nor the releases that they would make.
-    fn drop_unused_defaults(&mut self, built: &[ChartRelease]) {
+    fn drop_unused_defaults(&mut self, built: &[CheckedRelease]) {
         let mut installed = BTreeSet::new();
         for release in built.iter().filter(|release| !release.lineage.is_empty()) {
             let root = release.defaults_of.as_ref();
@@ -231,10 +289,26 @@ impl BuildQueue<'_> {
         self.results.failures.retain(|failure| !unused.contains(&failure.label));
     }
 
+    /// Many charts fail with their defaults, because they require a value.
+    fn advise_values_files(&mut self, built: &[CheckedRelease]) {
+        let undeclared = built.iter().filter(|release| release.declared_at.is_none());
+        let labels = BTreeSet::from_iter(undeclared.map(|release| &release.label));
+        for FailedBuild {
+            label, anchor, problem, ..
+        } in &mut self.results.failures
+        {
+            // A missing dependency has a line of its own, and no value repairs it.
+            let is_of_helm = !is_refusal(problem) && span_of(&problem.primary.place) == *anchor;
+            if let Some(fix) = problem.fix.as_mut().filter(|_| is_of_helm && labels.contains(&*label)) {
+                fix.push_str("; name its values files under `charts` in .hagen.yaml");
+            }
+        }
+    }
+
     fn add_missing_paths(&mut self, files: &FileSet) {
         let mut gaps = find_missing_paths(&self.repository, files);
         gaps.retain(|gap| !self.results.replaced.contains(&gap.span.file));
-        for output in &self.results.outputs {
+        for output in &self.results.outputs[count_entry_outputs(&self.results.environments)..] {
             for mut gap in find_missing_paths(&self.repository, &output.files) {
                 gap.span = output.source_span(&self.repository.sources, gap.span);
                 gaps.push(gap);
@@ -244,41 +318,38 @@ impl BuildQueue<'_> {
     }
 
     /// Every set of values for a checked chart; the defaults for a chart without one.
-    fn find_releases(&mut self, files: &FileSet) -> Vec<ChartRelease> {
-        let repository = &self.repository;
-        let is_wanted = |release: &ChartRelease| !self.args.excluded.has(&release.directory.join("Chart.yaml"));
-        let read = |object: &Node| ChartRelease::from_object(repository, object).filter(is_wanted);
-        let is_checked = |release: &ChartRelease| {
-            let values = release
-                .files
-                .iter()
-                .map(|(directory, file)| paths::normalize(&directory.join(file)));
-            values
-                .chain([release.directory.join("Chart.yaml")])
-                .any(|path| repository.has_read(&path))
+    fn find_releases(&mut self, files: &FileSet) -> Vec<CheckedRelease> {
+        let reached = self.reached_paths();
+        let repository = &mut self.repository;
+        let is_wanted = |release: &CheckedRelease| !self.args.excluded.has(&release.directory.join("Chart.yaml"));
+        let read = |repository: &mut BuildRepository, files: &FileSet, object: &Node| {
+            CheckedRelease::from_object(repository, self.chart_sources.as_ref(), files, object).filter(is_wanted)
         };
         let mut releases: Vec<_> = self
             .args
             .charts
             .iter()
-            .map(ChartRelease::from_settings)
-            .filter(is_checked)
+            .map(CheckedRelease::from_settings)
+            .filter(|release| release.is_checked(repository))
             .collect();
         for object in release_objects(files).filter(|object| !self.results.replaced.contains(&object.span.file)) {
             let is_excluded = self
                 .args
                 .excluded
                 .has(Path::new(&files.sources[object.span.file as usize].name));
-            if let Some(release) = read(object).filter(|_| !is_excluded) {
+            if let Some(release) =
+                read(repository, files, object).filter(|_| !is_excluded && !self.reached.contains(&object.span.file))
+            {
                 self.results.installed.insert(object.span);
-                releases.push(ChartRelease {
+                releases.push(CheckedRelease {
                     declared_by: [object.span.file].into(),
                     ..release
                 });
             }
         }
-        for output in &mut self.results.outputs {
-            let found = release_objects(&output.files).filter_map(|object| Some((object.span, read(object)?)));
+        for output in &mut self.results.outputs[count_entry_outputs(&self.results.environments)..] {
+            let found = release_objects(&output.files)
+                .filter_map(|object| Some((object.span, read(repository, &output.files, object)?)));
             for (span, release) in found.collect::<Vec<_>>() {
                 output.installed.insert(span);
                 releases.push(with_source_spans(release, output, repository));
@@ -287,10 +358,10 @@ impl BuildQueue<'_> {
         let installed: BTreeSet<PathBuf> = releases.iter().map(|release| release.directory.clone()).collect();
         let others = helm::find_top_level(repository)
             .into_iter()
-            .filter(|chart| !installed.contains(chart));
-        releases.extend(others.map(|chart| ChartRelease {
+            .filter(|chart| !installed.contains(chart) && !reached.contains(&chart.join("Chart.yaml")));
+        releases.extend(others.map(|chart| CheckedRelease {
             defaults_of: Some(chart.clone()),
-            ..ChartRelease::with_defaults(&chart)
+            ..CheckedRelease::with_defaults(&chart)
         }));
         releases.retain(is_wanted);
         releases
@@ -302,14 +373,19 @@ fn release_objects(files: &FileSet) -> impl Iterator<Item = &Node> {
 }
 
 /// Moves the spans of a release from a build's output to the files that wrote it.
-fn with_source_spans(mut release: ChartRelease, output: &BuildOutput, repository: &BuildRepository) -> ChartRelease {
+fn with_source_spans(
+    mut release: CheckedRelease,
+    output: &BuildOutput,
+    repository: &BuildRepository,
+) -> CheckedRelease {
     let to_source = |span: &mut Span| *span = output.source_span(&repository.sources, *span);
-    release
-        .values
-        .iter_mut()
-        .for_each(|values| map_spans(values, &to_source));
+    for layer in &mut release.release.values {
+        if let ValuesLayer::Inline(values) = layer {
+            map_spans(values, &to_source);
+        }
+    }
     release.declared_at.iter_mut().for_each(to_source);
-    ChartRelease {
+    CheckedRelease {
         label: format!("{} of {}", release.label, output.label),
         declared_by: output.used.clone(),
         ..release

@@ -8,7 +8,7 @@ use ignore::gitignore::Gitignore;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::Diagnostic;
 use crate::diagnostics::gap::{CoverageGap, GapReason};
-use crate::document::Document;
+use crate::document::{Document, Span};
 
 /// The default context of changed files: the working directory, since a Deployment's budget may lie anywhere in it.
 /// Top-level entries that git ignores are left out, as they are in a fresh checkout.
@@ -40,8 +40,10 @@ pub(super) fn context_paths(touched: &[PathBuf]) -> Result<Vec<PathBuf>, Failure
 }
 
 /// Keeps the findings that show a line of a changed file, and the gaps that leave such a file unjudged.
+/// `build_gaps` are the places of further gaps to keep.
 pub(super) fn keep_touched(
     touched: &[PathBuf],
+    build_gaps: &BTreeSet<Span>,
     document: &Document,
     findings: &mut Vec<Diagnostic>,
     gaps: &mut Vec<CoverageGap>,
@@ -64,6 +66,7 @@ pub(super) fn keep_touched(
             _ => Some(path.as_path()),
         });
         is_touched(gap.span.file)
+            || build_gaps.contains(&gap.span)
             || gap.patch_file.is_some_and(is_touched)
             || directory.is_some_and(|directory| above.contains(directory))
     });

@@ -13,8 +13,10 @@ use super::own::RegoRules;
 use super::since::InputHistory;
 use crate::blueprint::load;
 use crate::blueprint::raw::{Policy, PolicyLevel};
+use crate::build::BuildRunner;
 use crate::cli::args::Check;
 use crate::cli::build::{BuildResults, FormerFiles, build_all, take_known_failures};
+use crate::cli::build_progress::ProgressLine;
 use crate::cli::output::Console;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::gap::{CoverageGap, GapReason};
@@ -45,7 +47,15 @@ pub(super) fn check_paths(
         .transpose()?;
     let former = since.as_ref().map(|since| collect_at_revision(since, args, &collected));
     let may_be_nothing = args.changed || args.from.iter().all(|path| args.excluded.has(path));
-    let mut results = run_rules(collected, None, args, flags, rego, output)?;
+    // Both revisions share the runner, so a build whose files did not change runs once.
+    let runner = BuildRunner::new(args.build_timeout);
+    let check = FileCheck {
+        args,
+        flags,
+        rego,
+        runner: &runner,
+    };
+    let mut results = run_rules(collected, None, check, ProgressLine::new(output), output)?;
     if results.is_empty && !may_be_nothing {
         let gaps = LocatedGap::locate_all(&results.gaps, &results.document);
         output.print_stderr(&list_gaps(&gaps, output.location_limit()));
@@ -67,7 +77,7 @@ pub(super) fn check_paths(
             let files = history
                 .map(|(since, revision)| since.former_files(revision))
                 .transpose()?;
-            let former = run_rules(former, files, args, flags, rego, &mut Console::silent())?;
+            let former = run_rules(former, files, check, ProgressLine::new(output), &mut Console::silent())?;
             Some(known_findings::to_baseline(std::iter::once((
                 &former.document,
                 former.findings.as_slice(),
@@ -104,15 +114,18 @@ pub(super) fn check_paths(
             ));
         }
         let built = builds.take_touched(&args.touched, &mut findings);
-        keep_touched(&args.touched, &document, &mut findings, &mut gaps);
+        let build_gaps = builds.find_touched_gaps(&args.touched);
+        keep_touched(&args.touched, &build_gaps, &document, &mut findings, &mut gaps);
         findings.extend(built);
         load::sort(&document, &mut findings);
     }
-    builds.hide_secrets(&mut document, &mut findings);
+    builds.hide_secrets(&mut document, &mut findings, &mut gaps);
     let known_failures = take_known_failures(&mut findings);
     let fails = builds.failure_count() > known_failures.len() || policy::fails(&Policy::default(), flags, &findings);
     gaps.extend(known_failures);
-    let notes = [summary].into_iter().chain(note).collect();
+    let mut notes = builds.describe_assumptions(output.location_limit());
+    notes.push(summary);
+    notes.extend(note);
     let gaps = LocatedGap::locate_all(&gaps, &document);
     Ok(CheckedInput {
         environment: None,
@@ -123,6 +136,15 @@ pub(super) fn check_paths(
         fails,
         notes,
     })
+}
+
+/// What the checks of both revisions have in common.
+#[derive(Clone, Copy)]
+struct FileCheck<'a> {
+    args: &'a Check,
+    flags: &'a Flags,
+    rego: Option<&'a RegoRules>,
+    runner: &'a BuildRunner,
 }
 
 /// The findings in a set of files.
@@ -143,17 +165,22 @@ struct FileCheckResults {
 fn run_rules(
     collected: CollectedFiles,
     former: Option<FormerFiles>,
-    args: &Check,
-    flags: &Flags,
-    rego: Option<&RegoRules>,
+    check: FileCheck<'_>,
+    progress: ProgressLine,
     output: &mut Console,
 ) -> Result<FileCheckResults, Failure> {
+    let FileCheck {
+        args,
+        flags,
+        rego,
+        runner,
+    } = check;
     let mut file_set = FileSet::read(collected.texts).deployed_by(collected.pipelines.into_values().collect());
     let marked = check_byte_order_marks(&file_set, &collected.with_bom);
     let (templates, mut found) = split_templates(&file_set.sources, std::mem::take(&mut file_set.problems));
     // The rules need to know which files are read only in part.
     file_set.problems.clone_from(&found);
-    let mut builds = build_all(args, &file_set, collected.charts.keys(), former)?;
+    let mut builds = build_all(args, &file_set, collected.charts.keys(), former, runner, progress)?;
     let has_input = !file_set.files.is_empty() || !file_set.terraform().read.is_empty();
     let is_empty = !has_input && found.is_empty() && builds.is_empty();
     // The file of another program that is not YAML hides no object of the system.

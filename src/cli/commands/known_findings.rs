@@ -468,6 +468,8 @@ fn rewrite_command(args: &Check) -> String {
     add("--policy", paths(&args.own.policies));
     add("--namespace", args.own.namespaces.clone());
     add("--data", paths(&args.own.data));
+    add("--entry", paths(&args.entries));
+    add("--charts", paths(args.chart_directory.as_slice()));
     add("--baseline", paths(args.baseline.as_slice()));
     words.extend(args.build.then(|| "--build".to_owned()));
     words.extend(args.require_coverage.then(|| "--require-coverage".to_owned()));

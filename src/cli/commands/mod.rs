@@ -3,6 +3,7 @@
 mod advice;
 mod assess;
 mod changed;
+mod charts;
 mod check;
 mod checked;
 mod collect;
@@ -74,6 +75,7 @@ pub(crate) fn run(cli: &mut Cli, output: &mut Console) -> Result<ExitStatus, Fai
         Command::Validate(args) => validate::run(args, output),
         Command::Check(args) => check::run(args, output),
         Command::Assess(args) => assess::run(args, cli.global.verbose, output),
+        Command::Charts(args) => charts::run(args, output),
         Command::Rules(args) => rules::run(args, output),
         Command::Policy(args) => policy::run(args, output),
         Command::Render(args) => render::run(args, output),

@@ -53,6 +53,13 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
     } else if let Some(files) = unnamed_blueprint(&mut cli.command) {
         files.extend(Some(PathBuf::from(BLUEPRINT_FILE)).filter(|path| path.is_file()));
     }
+    // Otherwise a check without `--files` would pass without reading the entries.
+    if let Command::Check(args) = &mut cli.command
+        && args.from.is_empty()
+        && !args.changed
+    {
+        args.from.clone_from(&args.entries);
+    }
     missing_argument(&cli.command).map_or(Ok(()), |(what, flag, field)| {
         Err(Failure::new(format!("no {what} was named")).hint(format!("pass {flag}, or add {field} to .hagen.yaml")))
     })
@@ -173,6 +180,9 @@ impl CliConfig {
             .exclude_directories
             .take()
             .or_else(|| settings.exclude_directories.clone());
+        if args.build {
+            self.fill_paths(&mut args.entries, &settings.entries);
+        }
         args.charts.clone_from(&settings.charts);
         args.charts
             .iter_mut()

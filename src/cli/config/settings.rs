@@ -54,6 +54,9 @@ pub(crate) struct CliSettings {
     pub exclude_directories: Option<Vec<String>>,
     /// Fail on objects, charts, releases and patches that were not checked, as `--require-coverage`.
     pub require_coverage: bool,
+    /// The directories from which Flux or Argo CD syncs the clusters, as `--entry`. They apply only with `--build`.
+    #[schemars(extend("examples" = [["clusters/prod"]]))]
+    pub entries: Vec<String>,
     /// The values with which `--build` renders local Helm charts. Name a chart once for each set of values.
     #[schemars(extend("examples" = [[{"path": "charts/shop", "values": ["values/production.yaml"]}]]))]
     pub charts: Vec<ChartSettings>,

@@ -5,19 +5,19 @@ use std::collections::BTreeSet;
 use aho_corasick::{AhoCorasick, MatchKind};
 
 use super::stable::RANDOM_WORD;
-use crate::blueprint::secrets;
 use crate::document::{Node, NodeKind};
-use crate::scan::objects::{all_objects, string_map};
+use crate::knowledge::secrets;
+use crate::scan::objects::{all_objects, string_map, text_at};
 use crate::scan::{FileSet, decode_base64};
 
 /// Shorter values, such as `true` and `5432`, occur all over a report.
-const MIN_SECRET_BYTES: usize = 6;
+pub(crate) const MIN_SECRET_BYTES: usize = 6;
 const MAX_ERROR_CHARACTERS: usize = 500;
 
-pub(super) struct SecretMask(Option<AhoCorasick>);
+pub(crate) struct SecretMask(Option<AhoCorasick>);
 
 impl SecretMask {
-    pub(super) fn new<'a>(values: impl Iterator<Item = &'a str>) -> Self {
+    pub(crate) fn new<'a>(values: impl Iterator<Item = &'a str>) -> Self {
         let values = values.map(str::trim).filter(|value| value.len() >= MIN_SECRET_BYTES);
         Self(
             AhoCorasick::builder()
@@ -28,7 +28,7 @@ impl SecretMask {
     }
 
     /// Keeps every offset and line break. Hides the whole text if there were too many values to search for.
-    pub(super) fn hide(&self, text: &str) -> String {
+    pub(crate) fn hide(&self, text: &str) -> String {
         let stars = |text: &str| {
             text.bytes()
                 .map(|byte| if byte == b'\n' { '\n' } else { '*' })
@@ -45,9 +45,16 @@ impl SecretMask {
 }
 
 /// The values of built Secrets, encoded and decoded.
-pub(super) fn in_output(files: &FileSet) -> BTreeSet<String> {
+pub(crate) fn in_output(files: &FileSet) -> BTreeSet<String> {
+    in_objects(files.objects("Secret"))
+}
+
+pub(super) fn in_objects<'a>(objects: impl IntoIterator<Item = &'a Node>) -> BTreeSet<String> {
     let mut values = BTreeSet::new();
-    for secret in files.objects("Secret") {
+    for secret in objects
+        .into_iter()
+        .filter(|object| text_at(object, &["kind"]) == Some("Secret"))
+    {
         values.extend(string_map(secret.get("stringData")).into_values().map(str::to_owned));
         for value in string_map(secret.get("data")).into_values() {
             values.extend(decode_base64(value).into_iter().chain([value.to_owned()]));
@@ -58,14 +65,14 @@ pub(super) fn in_output(files: &FileSet) -> BTreeSet<String> {
 }
 
 /// The names and namespaces of built objects.
-pub(super) fn object_names(files: &FileSet) -> BTreeSet<&str> {
+pub(crate) fn object_names(files: &FileSet) -> BTreeSet<&str> {
     all_objects(files)
         .flat_map(|object| [object.name(), object.namespace()])
         .collect()
 }
 
 /// The values of the Secrets in a text that need not be valid YAML.
-pub(super) fn in_manifests(text: &str) -> Vec<String> {
+pub(crate) fn in_manifests(text: &str) -> Vec<String> {
     let lines = secrets::of_secrets(text)
         .into_iter()
         .filter_map(|range| text.get(range))
@@ -76,7 +83,7 @@ pub(super) fn in_manifests(text: &str) -> Vec<String> {
 }
 
 /// The value of `KEY=VALUE`.
-pub(super) fn assigned_value(line: &str) -> String {
+pub(crate) fn assigned_value(line: &str) -> String {
     unquote(line.split_once('=').map_or(line, |(_, value)| value))
 }
 
@@ -84,7 +91,7 @@ fn unquote(value: &str) -> String {
     value.trim().trim_matches(['"', '\'']).to_owned()
 }
 
-pub(super) fn all_texts(node: &Node) -> Vec<&str> {
+pub(crate) fn all_texts(node: &Node) -> Vec<&str> {
     match &node.kind {
         NodeKind::Scalar(scalar) => scalar.text.lines().collect(),
         NodeKind::List(items) => items.iter().flat_map(all_texts).collect(),
@@ -93,7 +100,7 @@ pub(super) fn all_texts(node: &Node) -> Vec<&str> {
 }
 
 /// Shortens a program's error output to its cause, without the objects, patches and values that it may quote.
-pub(super) fn summarize_error(errors: &str, mask: &SecretMask) -> String {
+pub(crate) fn summarize_error(errors: &str, mask: &SecretMask) -> String {
     // Some builds of kubectl log the error behind a time and a process id.
     let start = ["Error: ", "error: ", " err=\""]
         .iter()

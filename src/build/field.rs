@@ -1,6 +1,7 @@
 //! Names a place in a built object by its path, and finds that path in a source.
 
 use crate::document::{Node, NodeKind, Source, Span};
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::objects::{list_items, text_at};
 
 #[derive(Clone, Copy)]
@@ -28,7 +29,7 @@ pub(super) struct SourceField<'a> {
     key: Option<Span>,
 }
 
-pub(super) fn encloses(outer: Span, inner: Span) -> bool {
+pub(crate) fn encloses(outer: Span, inner: Span) -> bool {
     outer.file == inner.file && outer.start <= inner.start && inner.end <= outer.end
 }
 
@@ -172,6 +173,10 @@ fn find_item<'a>(list: &'a Node, at: usize, built: &Node) -> Option<&'a Node> {
             .iter()
             .find_map(|key| Some(item.get(key)?.same(built.get(key)?)))
     };
+    // Two ports may share a number, and a long list need not be searched.
+    if let Some(unmoved) = list.items().get(at).filter(|item| item.same(built)) {
+        return Some(unmoved);
+    }
     let by_position = list_items(list).nth(at).filter(|item| item.get("name").is_none());
     list_items(list)
         .find(|item| is_same(item).unwrap_or_else(|| item.same(built)))

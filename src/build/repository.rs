@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use crate::cli::paths;
+use super::chart_directory::ChartDirectory;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::yaml::{self, SyntaxKind};
 use crate::document::{Node, Source, Span, text};
+use crate::env::paths;
 
 const MAX_FILE_BYTES: u64 = 16 << 20;
 
@@ -15,45 +16,48 @@ const MAX_FILE_BYTES: u64 = 16 << 20;
 pub(crate) type FormerFiles = BTreeMap<PathBuf, Option<Vec<u8>>>;
 
 /// The error is the finding that stops the build.
-pub(super) type BuildResult<T> = Result<T, Box<Diagnostic>>;
+pub(crate) type BuildResult<T> = Result<T, Box<Diagnostic>>;
 
 /// Reports a build that hagen will not start.
-pub(super) fn refused(at: Span, title: impl Into<String>, fix: &str) -> Box<Diagnostic> {
+pub(crate) fn refused(at: Span, title: impl Into<String>, fix: &str) -> Box<Diagnostic> {
     let problem = Diagnostic::error("BP595", Place::Span(at), title)
         .because("the files may come from an untrusted pull request, so a build gets nothing but the repository");
-    Box::new(problem.fix(format!("{fix}, or skip this build with `exclude` in .hagen.yaml")))
+    Box::new(problem.fix(fix))
 }
 
-pub(super) fn is_refusal(problem: &Diagnostic) -> bool {
+pub(crate) fn is_refusal(problem: &Diagnostic) -> bool {
     problem.id == "BP595"
 }
 
 /// Reports a build that cannot succeed.
-pub(super) fn failed(at: Span, title: impl Into<String>, fix: &str) -> Box<Diagnostic> {
+pub(crate) fn failed(at: Span, title: impl Into<String>, fix: &str) -> Box<Diagnostic> {
     Box::new(Diagnostic::error("BP596", Place::Span(at), title).fix(fix))
 }
 
-pub(super) fn start_of(file: u32) -> Span {
+pub(crate) fn start_of(file: u32) -> Span {
     Span { file, start: 0, end: 0 }
 }
 
-pub(super) fn directory_of(file: &Path) -> &Path {
+pub(crate) fn directory_of(file: &Path) -> &Path {
     file.parent().unwrap_or(file)
 }
 
 /// The checkout, or an earlier revision of it. All paths are absolute and normalized.
-pub(super) struct BuildRepository {
+pub(crate) struct BuildRepository {
     pub top: PathBuf,
     /// The top without symbolic links.
     pub real_top: PathBuf,
     /// The files of the check, then those that only builds read.
     pub sources: Vec<Source>,
+    pub charts: ChartDirectory,
+    /// The plugins of Argo CD that the files define, once an Application has named one.
+    pub plugins: Option<BTreeMap<String, Option<Span>>>,
     indices: BTreeMap<PathBuf, u32>,
     former: FormerFiles,
 }
 
 impl BuildRepository {
-    pub(super) fn new(roots: &[PathBuf], sources: &[Source], former: FormerFiles) -> Self {
+    pub(crate) fn new(roots: &[PathBuf], sources: &[Source], former: FormerFiles) -> Self {
         let top = find_top(roots);
         Self {
             real_top: top.canonicalize().unwrap_or_else(|_| top.clone()),
@@ -64,12 +68,14 @@ impl BuildRepository {
                 .map(|source| paths::normalize(Path::new(&source.name)))
                 .zip(0..)
                 .collect(),
+            charts: ChartDirectory::default(),
+            plugins: None,
             former,
         }
     }
 
     /// The files read so far that have one of these names.
-    pub(super) fn files_named(&self, names: &[&str]) -> Vec<(PathBuf, u32)> {
+    pub(crate) fn files_named(&self, names: &[&str]) -> Vec<(PathBuf, u32)> {
         let files = self
             .indices
             .iter()
@@ -78,11 +84,9 @@ impl BuildRepository {
     }
 
     /// Resolves a path that a file names. The result exists inside the repository.
-    pub(super) fn resolve(&self, directory: &Path, written: &str, at: Span) -> BuildResult<PathBuf> {
+    pub(crate) fn resolve(&self, directory: &Path, written: &str, at: Span) -> BuildResult<PathBuf> {
         let path = paths::normalize(&directory.join(written));
-        let exists = self.is_file(&path) || self.is_directory(&path);
-        let is_git = written.starts_with("github.com") || written.contains(['@', ':', '?']);
-        if written.contains("://") || is_git && !exists {
+        if self.is_remote(directory, written) {
             return Err(refused(
                 at,
                 "the build would download this",
@@ -97,7 +101,7 @@ impl BuildRepository {
             ));
         }
         self.confine(&path, at)?;
-        if !exists {
+        if !self.exists(&path) {
             return Err(failed(
                 at,
                 "the build needs a file that does not exist",
@@ -107,8 +111,24 @@ impl BuildRepository {
         Ok(path)
     }
 
+    /// Whether Kustomize would take a path for a URL or for the address of a Git repository.
+    pub(super) fn is_remote(&self, directory: &Path, written: &str) -> bool {
+        let is_git = written.starts_with("github.com") || written.contains(['@', ':', '?']);
+        written.contains("://") || is_git && !self.exists(&paths::normalize(&directory.join(written)))
+    }
+
+    /// Whether a path would be allowed, but does not exist.
+    pub(super) fn is_missing(&self, directory: &Path, written: &str) -> bool {
+        self.resolve(directory, written, Span::default())
+            .is_err_and(|problem| !is_refusal(&problem))
+    }
+
+    fn exists(&self, path: &Path) -> bool {
+        self.is_file(path) || self.is_directory(path)
+    }
+
     /// Resolves the links in a path that must stay inside. `.git` is outside, because CI keeps its token there.
-    pub(super) fn confine(&self, path: &Path, at: Span) -> BuildResult<PathBuf> {
+    pub(crate) fn confine(&self, path: &Path, at: Span) -> BuildResult<PathBuf> {
         let real = real_path(path);
         let is_git = |below: &Path| below.iter().any(|part| part.eq_ignore_ascii_case(".git"));
         match real.strip_prefix(&self.real_top) {
@@ -120,17 +140,21 @@ impl BuildRepository {
         }
     }
 
-    pub(super) fn is_file(&self, path: &Path) -> bool {
+    pub(crate) fn is_file(&self, path: &Path) -> bool {
+        // Resolving links is the main cost of a walk.
+        if self.former.is_empty() {
+            return path.is_file();
+        }
         self.former
             .get(&real_path(path))
             .map_or_else(|| path.is_file(), Option::is_some)
     }
 
-    pub(super) fn is_directory(&self, path: &Path) -> bool {
+    pub(crate) fn is_directory(&self, path: &Path) -> bool {
         path.is_dir() || !self.list(path).is_empty()
     }
 
-    pub(super) fn list(&self, directory: &Path) -> BTreeSet<OsString> {
+    pub(crate) fn list(&self, directory: &Path) -> BTreeSet<OsString> {
         let real = real_path(directory);
         let former = self
             .former
@@ -147,7 +171,7 @@ impl BuildRepository {
     }
 
     /// Reads a file, and returns its source index with its bytes.
-    pub(super) fn read(&mut self, path: &Path, at: Span) -> BuildResult<(u32, Vec<u8>)> {
+    pub(crate) fn read(&mut self, path: &Path, at: Span) -> BuildResult<(u32, Vec<u8>)> {
         self.confine(path, at)?;
         let bytes = match self.former.get(&real_path(path)) {
             Some(former) => former.clone(),
@@ -166,12 +190,12 @@ impl BuildRepository {
         Ok((self.add_source(path, &bytes), bytes))
     }
 
-    pub(super) fn has_read(&self, path: &Path) -> bool {
+    pub(crate) fn has_read(&self, path: &Path) -> bool {
         self.indices.contains_key(path)
     }
 
     /// The index of a file. One that cannot be read gets an empty source for its error to point at.
-    pub(super) fn source_index(&mut self, path: &Path) -> u32 {
+    pub(crate) fn source_index(&mut self, path: &Path) -> u32 {
         self.read(path, Span::default())
             .map_or_else(|_| self.add_source(path, &[]), |(file, _)| file)
     }
@@ -187,12 +211,12 @@ impl BuildRepository {
     }
 
     /// The documents of a file, as far as they can be read.
-    pub(super) fn documents(&self, file: u32) -> Vec<Node> {
+    pub(crate) fn documents(&self, file: u32) -> Vec<Node> {
         yaml::parse_foreign(&self.sources[file as usize], file).0
     }
 
     /// The documents of a file that hagen must understand in full.
-    pub(super) fn valid_documents(&self, file: u32) -> BuildResult<Vec<Node>> {
+    pub(crate) fn valid_documents(&self, file: u32) -> BuildResult<Vec<Node>> {
         let parsed = yaml::parse_foreign_with_kinds(&self.sources[file as usize], file);
         let mut kinds = parsed.problems.iter().map(|problem| parsed.kinds.get(problem));
         if kinds.all(|kind| matches!(kind, Some(SyntaxKind::DuplicateKey { same_value: true }))) {
@@ -207,7 +231,7 @@ impl BuildRepository {
     }
 }
 
-pub(super) fn display_name(path: &Path) -> String {
+pub(crate) fn display_name(path: &Path) -> String {
     paths::with_slashes(&paths::relative_to_cwd(path))
 }
 

@@ -5,8 +5,57 @@ use std::sync::LazyLock;
 
 use regex_lite::{Captures, Regex};
 
+use super::program::BuildInput;
+
 /// Stands for a random word. It must not look like a placeholder that somebody forgot to fill in.
 pub(super) const RANDOM_WORD: &str = "r4nd0m42";
+
+/// The functions of Helm's templates that use chance or the clock.
+const UNSTABLE_FUNCTIONS: [&str; 20] = [
+    "ago",
+    "bcrypt",
+    "encryptAES",
+    "genCA",
+    "genCAWithKey",
+    "genPrivateKey",
+    "genSelfSignedCert",
+    "genSelfSignedCertWithKey",
+    "genSignedCert",
+    "genSignedCertWithKey",
+    "htpasswd",
+    "now",
+    "randAlpha",
+    "randAlphaNum",
+    "randAscii",
+    "randBytes",
+    "randInt",
+    "randNumeric",
+    "shuffle",
+    "uuidv4",
+];
+
+/// Whether a second run of Helm may print something else. With `tpl`, any file or value can be a template.
+pub(super) fn may_be_random(input: &BuildInput) -> bool {
+    // The templates of a packed subchart are not visible.
+    let has_archive = input
+        .files()
+        .any(|(path, _)| path.extension().is_some_and(|extension| extension == "tgz"));
+    let mut texts = input.files().map(|(_, bytes)| String::from_utf8_lossy(bytes));
+    has_archive
+        || input.arguments.iter().any(|text| calls_unstable_function(text))
+        || texts.any(|text| calls_unstable_function(&text))
+}
+
+fn calls_unstable_function(text: &str) -> bool {
+    // An action counts up to its last `}}`, because an earlier one may be inside a string.
+    let actions = text
+        .split("{{")
+        .skip(1)
+        .map(|rest| rest.rsplit_once("}}").map_or(rest, |(action, _)| action));
+    actions
+        .flat_map(|action| action.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '$' | '_')))
+        .any(|word| UNSTABLE_FUNCTIONS.contains(&word))
+}
 
 /// Replaces calls of `now`, which two runs in the same second would not reveal.
 pub(super) fn freeze_clock(template: &str) -> String {
@@ -20,6 +69,10 @@ pub(super) fn freeze_clock(template: &str) -> String {
     };
     let parts = template.split_inclusive("}}").map(|part| {
         let (text, action) = part.split_at(part.find("{{").unwrap_or(part.len()));
+        // The regex is slow, and large charts have thousands of actions.
+        if !action.contains("now") {
+            return part.to_owned();
+        }
         format!("{text}{}", token.replace_all(action, freeze))
     });
     parts.collect()

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use super::chart_values::find_equal_value;
 use super::field::{BuiltField, FieldStep, follow_steps, trimmed_lines, whole_file};
 use super::repository::start_of;
 use crate::document::{Node, Source, Span};
@@ -15,18 +16,30 @@ pub(super) struct ChartTrace {
     pub templates: BTreeMap<String, u32>,
     /// The values, each with the names of the subcharts that it belongs to. A later one overrides an earlier one.
     pub values: Vec<(Vec<String>, Node)>,
+    /// The subcharts that come from `--charts`, named as in `values`. An empty list stands for the top chart.
+    pub remote_scopes: Vec<Vec<String>>,
+    /// The texts of their templates. They only show which value sets a field, because the user cannot edit them.
+    pub remote_templates: BTreeMap<String, String>,
 }
 
 impl ChartTrace {
     /// `origin` is the template that Helm names for the object: `shop/charts/cache/templates/pods.yaml`.
     pub(super) fn locate(&self, sources: &[Source], origin: &str, field: &BuiltField<'_>) -> Option<Span> {
-        let (_, path) = origin.split_once('/')?;
+        // The origin is empty if the template printed its own `---` after Helm's comment.
+        let (_, path) = origin.split_once('/').unwrap_or_default();
         let parts: Vec<&str> = path.split('/').collect();
         let scope: Vec<&str> = parts
             .chunks_exact(2)
             .take_while(|pair| pair[0] == "charts")
             .map(|pair| pair[1])
             .collect();
+        if let Some(remote) = self.remote_scopes.iter().find(|remote| is_scope_within(&scope, remote)) {
+            let value = self.locate_remote(sources, path, &scope, field);
+            // Without a value, the field belongs to the release, or to the values of the dependency as a whole.
+            if value.is_some() || remote.is_empty() {
+                return value;
+            }
+        }
         let Some(&file) = self.templates.get(path) else {
             // The template is in an archive, so the user can only change the values of its chart.
             let (name, above) = scope.split_last()?;
@@ -54,6 +67,31 @@ impl ChartTrace {
         )
     }
 
+    /// The user's value that set a field of a chart from `--charts`.
+    fn locate_remote(&self, sources: &[Source], path: &str, scope: &[&str], field: &BuiltField<'_>) -> Option<Span> {
+        let template = [Source::new(
+            path,
+            self.remote_templates.get(path).cloned().unwrap_or_default(),
+        )];
+        let lines: Vec<(&str, Span)> = trimmed_lines(&template, whole_file(&template, 0)).collect();
+        if let Some((at, depth)) = find_template_line(&template[0], &lines, field) {
+            let rest = &field.steps[depth..];
+            let references = value_references(&lines, at);
+            let value = self.locate_value(sources, scope, &references, rest, field);
+            // If the line is a constant or names its values, an equal value elsewhere is a coincidence.
+            let is_constant = field.text().is_some() && lines[at].0 == field.line;
+            if value.is_some() || rest.is_empty() && (is_constant || !references.is_empty()) {
+                return value;
+            }
+        }
+        let layers = self.values.iter().rev().filter(|(own, _)| is_scope_within(scope, own));
+        find_equal_value(
+            sources,
+            layers.filter_map(|(own, root)| node_at(root, &scope[own.len()..])),
+            field,
+        )
+    }
+
     fn locate_value(
         &self,
         sources: &[Source],
@@ -62,11 +100,7 @@ impl ChartTrace {
         rest: &[FieldStep<'_>],
         field: &BuiltField<'_>,
     ) -> Option<Span> {
-        let layers = self
-            .values
-            .iter()
-            .rev()
-            .filter(|(own, _)| own.iter().eq(scope.iter().take(own.len())));
+        let layers = self.values.iter().rev().filter(|(own, _)| is_scope_within(scope, own));
         let mut pairs = layers.flat_map(|layer| references.iter().rev().map(move |reference| (layer, reference)));
         pairs.find_map(|((own, root), reference)| {
             let keys = scope[own.len()..]
@@ -82,6 +116,10 @@ impl ChartTrace {
             (found.is_whole && fits).then(|| field.span_in(sources, &found))
         })
     }
+}
+
+fn is_scope_within(scope: &[&str], outer: &[String]) -> bool {
+    outer.iter().eq(scope.iter().take(outer.len()))
 }
 
 /// The line whose keys lead furthest along the field's path, and the number of steps that they cover.

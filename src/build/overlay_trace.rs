@@ -8,8 +8,8 @@ use regex_lite::Regex;
 
 use super::field::{BuiltField, FieldStep, follow_steps, nesting_depth, whole_file};
 use super::repository::start_of;
-use crate::cli::paths;
 use crate::document::{Node, Source, Span, yaml};
+use crate::env::paths;
 use crate::scan::decode_base64;
 use crate::scan::objects::{list_at, list_items, text_at};
 
@@ -46,6 +46,10 @@ impl OverlayTrace {
 
     pub(super) fn add_resource(&mut self, path: &Path, file: u32) {
         self.resources.insert(path.to_path_buf(), (file, OnceLock::new()));
+    }
+
+    pub(super) fn resource_files(&self) -> impl Iterator<Item = u32> {
+        self.resources.values().map(|(file, _)| *file)
     }
 
     pub(super) fn add_data(&mut self, file: u32) {
@@ -101,25 +105,35 @@ impl OverlayTrace {
         }));
     }
 
+    pub(super) fn path_of(&self, origin: &str) -> PathBuf {
+        paths::normalize(&self.directory.join(origin))
+    }
+
     /// `origin` is the file that Kustomize names for the object.
     pub(super) fn locate(&self, sources: &[Source], origin: &str, field: &BuiltField<'_>) -> Option<Span> {
-        let path = paths::normalize(&self.directory.join(origin));
+        let path = self.path_of(origin);
         let Some((file, objects)) = self.resources.get(&path) else {
             return self.locate_generated(sources, &path, field);
         };
         let Some(base) = find_base(objects.get_or_init(|| index_objects(sources, *file)), field.object) else {
             return Some(start_of(*file));
         };
+        let edited = self.locate_edit(sources, base, field);
+        Some(edited.unwrap_or_else(|| field.span_in(sources, &follow_steps(base, &field.steps))))
+    }
+
+    /// The patch or image that wrote a field; `None` if the field comes from its `base` object.
+    pub(super) fn locate_edit(&self, sources: &[Source], base: &Node, field: &BuiltField<'_>) -> Option<Span> {
         let found = follow_steps(base, &field.steps);
         // A patch somewhere in a large block is seldom the cause of a finding about that block.
         let is_of_base = found.is_whole && (found.value.same(field.value) || nesting_depth(field.value) > 2);
-        let edited = || {
-            let mut edits = self.edits.iter().rev();
-            edits
-                .find_map(|edit| edit.locate(sources, base, field))
-                .or_else(|| self.locate_image(field))
-        };
-        Some(if is_of_base { None } else { edited() }.unwrap_or_else(|| field.span_in(sources, &found)))
+        if is_of_base {
+            return None;
+        }
+        let mut edits = self.edits.iter().rev();
+        edits
+            .find_map(|edit| edit.locate(sources, base, field))
+            .or_else(|| self.locate_image(field))
     }
 
     fn locate_image(&self, field: &BuiltField<'_>) -> Option<Span> {
@@ -203,6 +217,14 @@ fn find_base<'a>(objects: &'a ObjectsByName, built: &Node) -> Option<&'a Node> {
         .iter()
         .find(|object| text_at(object, NAMESPACE) == text_at(built, NAMESPACE))
         .or(named.first())
+}
+
+/// The object of a chart's output from which Kustomize made `built`.
+pub(super) fn find_original<'a>(objects: &'a [Node], built: &Node) -> Option<&'a Node> {
+    let of_kind = objects
+        .iter()
+        .filter(|object| text_at(object, &["kind"]) == text_at(built, &["kind"]));
+    longest_part(name_of(built), of_kind.map(|object| (name_of(object), object)))
 }
 
 /// Picks the candidate whose name is left once a built name loses its prefixes and suffixes.

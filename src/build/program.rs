@@ -1,18 +1,21 @@
 //! Runs Kustomize or Helm on a private copy of a build's files, with no inherited environment and within limits.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use sha2::{Digest as _, Sha256};
+
+use super::record::{BuildError, BuildRecord};
 use super::repository::{BuildRepository, BuildResult, directory_of, failed};
-use crate::cli::{Failure, paths};
 use crate::document::Span;
+use crate::env::paths;
 
 pub(super) const MAX_OUTPUT_MIB: u64 = 32;
 const MAX_INPUT_BYTES: usize = 128 << 20;
-const MAX_INPUT_ENTRIES: usize = 20_000;
+pub(super) const MAX_INPUT_ENTRIES: usize = 20_000;
 
 /// The proxy and the cluster of every build. The port is invalid, so a request fails before it opens a socket.
 const NOWHERE: &str = "http://127.0.0.1:99999";
@@ -21,22 +24,49 @@ const NOWHERE: &str = "http://127.0.0.1:99999";
 #[derive(Default)]
 pub(super) struct BuildInput {
     pub arguments: Vec<String>,
-    /// The sources that were read for it.
-    pub used: BTreeSet<u32>,
-    /// The sources whose objects the result replaces.
-    pub replaced: BTreeSet<u32>,
-    /// Values that the sources show to be secret.
-    pub secrets: BTreeSet<String>,
+    pub record: BuildRecord,
     files: BTreeMap<PathBuf, Vec<u8>>,
     entries: usize,
     bytes: usize,
 }
 
+pub(super) type InputDigest = [u8; 32];
+
 impl BuildInput {
+    /// Equal for inputs that give the same output.
+    pub(super) fn digest(&self) -> InputDigest {
+        let mut hash = Sha256::new();
+        hash.update(self.arguments.len().to_le_bytes());
+        let files = self
+            .files
+            .iter()
+            .flat_map(|(path, bytes)| [path.as_os_str().as_encoded_bytes(), bytes]);
+        for part in self.arguments.iter().map(String::as_bytes).chain(files) {
+            hash.update(part.len().to_le_bytes());
+            hash.update(part);
+        }
+        hash.finalize().into()
+    }
+
+    pub(super) fn files(&self) -> impl Iterator<Item = (&PathBuf, &Vec<u8>)> {
+        self.files.iter()
+    }
+
+    pub(super) fn file(&self, path: &Path) -> &[u8] {
+        self.files.get(path).map_or(&[], Vec::as_slice)
+    }
+
     /// Adds a file under a relative path without `..`.
     pub(super) fn add_file(&mut self, path: PathBuf, bytes: Vec<u8>, at: Span) -> BuildResult<()> {
         self.bytes += bytes.len();
         self.files.insert(path, bytes);
+        self.count_entry(at)
+    }
+
+    /// Counts the files of a job whose output this build takes.
+    pub(super) fn count_inner(&mut self, inner: &Self, at: Span) -> BuildResult<()> {
+        self.entries += inner.entries;
+        self.bytes += inner.bytes;
         self.count_entry(at)
     }
 
@@ -71,13 +101,13 @@ impl From<std::io::Error> for BuildRunError {
 pub(super) struct BuildProgram {
     /// The command as a person types it.
     pub name: String,
-    path: PathBuf,
+    pub path: PathBuf,
     subcommand: &'static str,
 }
 
 impl BuildProgram {
     /// Finds the first of these programs, each with its subcommand, that the repository cannot have supplied.
-    pub(super) fn find(choices: &[(&str, &'static str)], repository: &BuildRepository) -> Result<Self, Failure> {
+    pub(super) fn find(choices: &[(&str, &'static str)], repository: &BuildRepository) -> Result<Self, BuildError> {
         let search = std::env::var_os("PATH").unwrap_or_default();
         // Without a checkout, the top may be a home directory with the user's own programs.
         let is_checkout = paths::is_repository_root(&repository.top);
@@ -97,11 +127,10 @@ impl BuildProgram {
             }
         }
         let names: Vec<&str> = choices.iter().map(|(name, _)| *name).collect();
-        Err(Failure::new(format!(
-            "`--build` needs {}, which is not installed",
-            names.join(" or ")
+        Err(BuildError::new(
+            format!("`--build` needs {}, which is not installed", names.join(" or ")),
+            "install it in a directory of PATH; relative directories and those in the repository do not count",
         ))
-        .hint("install it in a directory of PATH; relative directories and those in the repository do not count"))
     }
 
     /// Returns the program's standard output.
@@ -146,7 +175,7 @@ impl BuildProgram {
             .stdout(File::create(&out)?)
             .stderr(File::create(&errors)?)
             .spawn()?;
-        let succeeded = wait_within(&mut child, limit, [&out, &errors]).inspect_err(|_| {
+        let succeeded = wait_within(&mut child, limit, &[&out, &errors]).inspect_err(|_| {
             let _ = child.kill().and_then(|()| child.wait());
         })?;
         let text = String::from_utf8_lossy(&std::fs::read(if succeeded { out } else { errors })?).into_owned();
@@ -161,7 +190,7 @@ impl BuildProgram {
 }
 
 /// Returns whether the program succeeded. After an error it may still be running.
-fn wait_within(child: &mut Child, limit: Duration, outputs: [&Path; 2]) -> Result<bool, BuildRunError> {
+pub(super) fn wait_within(child: &mut Child, limit: Duration, outputs: &[&Path]) -> Result<bool, BuildRunError> {
     let began = Instant::now();
     loop {
         let status = child.try_wait()?;
@@ -174,7 +203,7 @@ fn wait_within(child: &mut Child, limit: Duration, outputs: [&Path; 2]) -> Resul
         match status {
             Some(status) => return Ok(status.success()),
             None if began.elapsed() > limit => return Err(BuildRunError::TimedOut),
-            None => std::thread::sleep(Duration::from_millis(5)),
+            None => std::thread::sleep(Duration::from_millis(2)),
         }
     }
 }

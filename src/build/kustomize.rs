@@ -6,14 +6,22 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use super::job::{BuildJob, CollectedJob, InnerJob};
+use super::kustomization::{add_patch_targets, apply_edit, read_helm_chart};
+use super::listing::find_kustomization;
+use super::nodes::{items_mut, span_at, take_field, text_node};
 use super::overlay_trace::OverlayTrace;
+use super::printed::BuildTrace;
 use super::program::BuildInput;
+use super::record::BuildGap;
 use super::repository::{BuildRepository, BuildResult, directory_of, failed, is_refusal, refused, start_of};
+use super::roots::repository_address;
 use super::secrets;
-use crate::cli::excluded::Excluded;
-use crate::cli::paths;
+use crate::diagnostics::gap::GapReason;
 use crate::document::node::Scalar;
-use crate::document::{Node, NodeKind, ScalarType, Span, plain};
+use crate::document::{Node, NodeKind, ScalarType, Span, plain, text};
+use crate::env::paths;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::coverage::KUSTOMIZATION_NAMES;
 use crate::scan::objects::{list_at, text_at};
 use crate::scan::parse_inline_yaml;
@@ -78,14 +86,17 @@ const BUILT_IN_KINDS: &str = "AnnotationsTransformer ConfigMapGenerator HashTran
     SecretGenerator SuffixTransformer ValueAddTransformer";
 
 /// The Kustomizations among the checked files that no other one includes.
-pub(super) fn find_top_level(repository: &mut BuildRepository, excluded: &Excluded) -> Vec<(PathBuf, u32)> {
+pub(crate) fn find_top_level(
+    repository: &mut BuildRepository,
+    is_excluded: impl Fn(&Path) -> bool,
+) -> Vec<(PathBuf, u32)> {
     let mut all = Vec::new();
     for (path, file) in repository.files_named(&KUSTOMIZATION_NAMES) {
         // Flux has a kind of the same name, with a `spec`.
         let is_other = |root: &Node| text_at(root, &["kind"]) == Some("Component") || root.get("spec").is_some();
-        if !excluded.has(&path) && !repository.documents(file).iter().any(is_other) {
-            let (input, _) = collect_overlay(repository, &path, file);
-            all.push((path, file, input.used));
+        if !is_excluded(&path) && !repository.documents(file).iter().any(is_other) {
+            let collected = collect_overlay(repository, &path, file);
+            all.push((path, file, collected.record.used));
         }
     }
     let included: BTreeSet<u32> = all
@@ -99,34 +110,107 @@ pub(super) fn find_top_level(repository: &mut BuildRepository, excluded: &Exclud
     all.into_iter().map(|(path, file, _)| (path, file)).collect()
 }
 
-pub(super) fn collect_overlay(
-    repository: &mut BuildRepository,
-    path: &Path,
-    file: u32,
-) -> (BuildInput, BuildResult<OverlayTrace>) {
-    let directory = match repository.confine(directory_of(path), start_of(file)) {
-        Ok(directory) => directory,
-        Err(problem) => return (BuildInput::default(), Err(problem)),
+/// What becomes of the parts of a Kustomization that only add objects, and that need a network or a plugin.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OutsideParts {
+    /// The build is refused.
+    Refuse,
+    /// Charts are rendered if they are at hand. Each other part is a gap, and the rest is built.
+    LeaveOut,
+}
+
+/// Collects the Kustomization in the file `path` as it is written. Only a run with `--charts` may leave parts out.
+pub(crate) fn collect_overlay(repository: &mut BuildRepository, path: &Path, file: u32) -> CollectedJob {
+    let outside = if repository.charts.is_given() {
+        OutsideParts::LeaveOut
+    } else {
+        OutsideParts::Refuse
     };
-    let trace = OverlayTrace::new(directory.clone());
+    let at = start_of(file);
+    collect_with(repository, directory_of(path), at, outside, |collector, directory| {
+        collector.add_directory(directory, at)
+    })
+}
+
+/// Collects the Kustomization of a directory after a deployer's edit, which is checked like the file itself.
+pub(super) fn collect_edited(
+    repository: &mut BuildRepository,
+    directory: &Path,
+    edit: &Node,
+    at: Span,
+) -> CollectedJob {
+    collect_with(
+        repository,
+        directory,
+        at,
+        OutsideParts::LeaveOut,
+        |collector, directory| {
+            if find_kustomization(collector.repository, directory).is_none() {
+                return collector.add_kustomization(
+                    &directory.join(KUSTOMIZATION_NAMES[0]),
+                    edit.clone(),
+                    Vec::new(),
+                    at,
+                );
+            }
+            let (path, mut root) = collector.read_kustomization(directory, at)?;
+            apply_edit(&mut root, edit);
+            collector.add_kustomization(&path, root, Vec::new(), at)
+        },
+    )
+}
+
+/// Collects the Kustomization `root`, whose only resource is the output of another job.
+pub(super) fn collect_post_renderer(repository: &mut BuildRepository, job: BuildJob, root: Node) -> CollectedJob {
+    let at = job.anchor;
+    let top = repository.top.clone();
+    collect_with(repository, &top, at, OutsideParts::Refuse, |collector, directory| {
+        if job.count_builds() > MAX_DEPTH {
+            return Err(failed(
+                at,
+                format!("the release has more than {MAX_DEPTH} post-renderers"),
+                "merge them",
+            ));
+        }
+        collector.add_kustomization(&directory.join(KUSTOMIZATION_NAMES[0]), root, vec![job], at)
+    })
+}
+
+/// `add_top` adds the topmost Kustomization, and gets its directory without links.
+fn collect_with(
+    repository: &mut BuildRepository,
+    directory: &Path,
+    at: Span,
+    outside: OutsideParts,
+    add_top: impl FnOnce(&mut OverlayCollector<'_>, &Path) -> BuildResult<()>,
+) -> CollectedJob {
+    let directory = match repository.confine(directory, at) {
+        Ok(directory) => directory,
+        Err(problem) => return CollectedJob::new(at, BuildInput::default(), Err(problem), Vec::new()),
+    };
     let mut collector = OverlayCollector {
         repository,
         input: BuildInput::default(),
-        trace,
+        trace: OverlayTrace::new(directory.clone()),
+        outside,
+        inner: Vec::new(),
         open: Vec::new(),
         generated: 0,
     };
-    let outcome = collector.add_directory(&directory, start_of(file));
+    let outcome = add_top(&mut collector, &directory);
     // Like Flux, allow files above the Kustomization. The copy holds only checked ones.
     let copy = format!("./{}", paths::with_slashes(&collector.copy_path(&directory)));
     collector.input.arguments = vec![copy, "--load-restrictor=LoadRestrictionsNone".to_owned()];
-    (collector.input, outcome.map(|()| collector.trace))
+    let trace = outcome.map(|()| BuildTrace::Overlay(collector.trace));
+    CollectedJob::new(at, collector.input, trace, collector.inner)
 }
 
 struct OverlayCollector<'a> {
     repository: &'a mut BuildRepository,
     input: BuildInput,
     trace: OverlayTrace,
+    outside: OutsideParts,
+    inner: Vec<InnerJob>,
     /// The directories that lead to the current one.
     open: Vec<PathBuf>,
     generated: usize,
@@ -142,8 +226,9 @@ impl OverlayCollector<'_> {
     fn read_file(&mut self, path: &Path, at: Span) -> BuildResult<(u32, Vec<u8>)> {
         self.input.count_entry(at)?;
         let (file, bytes) = self.repository.read(path, at)?;
-        self.input.used.insert(file);
+        self.input.record.used.insert(file);
         self.input
+            .record
             .secrets
             .extend(secrets::in_manifests(&self.repository.sources[file as usize].text));
         Ok((file, bytes))
@@ -170,7 +255,7 @@ impl OverlayCollector<'_> {
             ));
         };
         let (file, _) = self.read_file(&path, at)?;
-        self.input.replaced.insert(file);
+        self.input.record.replaced.insert(file);
         let root = self
             .repository
             .valid_documents(file)?
@@ -181,7 +266,17 @@ impl OverlayCollector<'_> {
     }
 
     fn add_directory(&mut self, directory: &Path, at: Span) -> BuildResult<()> {
-        let (path, mut root) = self.read_kustomization(directory, at)?;
+        let (path, root) = self.read_kustomization(directory, at)?;
+        self.add_kustomization(&path, root, Vec::new(), at)
+    }
+
+    /// The outputs of `jobs` become further resources.
+    fn add_kustomization(&mut self, path: &Path, mut root: Node, mut jobs: Vec<BuildJob>, at: Span) -> BuildResult<()> {
+        let directory = directory_of(path);
+        if self.outside == OutsideParts::LeaveOut {
+            self.leave_out_outside_parts(directory, &mut root);
+            jobs.extend(self.take_helm_charts(directory, &mut root)?);
+        }
         list_at(&root, &["secretGenerator"]).for_each(|generator| self.add_secrets(directory, generator));
         self.open.push(directory.to_path_buf());
         let outcome = self.add_fields(directory, &mut root, &PATH_FIELDS);
@@ -191,7 +286,15 @@ impl OverlayCollector<'_> {
         for patch in list_at(&root, &["patches"]).chain(list_at(&root, &["patchesJson6902"])) {
             self.add_inline_patch(patch);
         }
-        self.trace.add_kustomization(&path, &root);
+        self.trace.add_kustomization(path, &root);
+        // These two steps follow the check, because they name only files that hagen has written or checked.
+        for job in jobs {
+            let name = self.add_inner_job(directory, job);
+            items_mut(&mut root, "resources").push(text_node(&name, at));
+        }
+        if !self.input.record.gaps.is_empty() {
+            add_patch_targets(&mut root, |written| self.read_copy(directory, written));
+        }
         let mut json = plain::json(&root);
         if self.open.is_empty() {
             let mut options = json["buildMetadata"].as_array().cloned().unwrap_or_default();
@@ -199,13 +302,85 @@ impl OverlayCollector<'_> {
             json["buildMetadata"] = options.into();
         }
         self.input
-            .add_file(self.copy_path(&path), json.to_string().into_bytes(), at)
+            .add_file(self.copy_path(path), json.to_string().into_bytes(), at)
+    }
+
+    fn leave_out_outside_parts(&mut self, directory: &Path, root: &mut Node) {
+        for key in ["resources", "bases", "generators"] {
+            if root.child(key).is_list() {
+                items_mut(root, key).retain(|entry| {
+                    let gap = self.find_outside_part(directory, entry, key == "generators");
+                    let is_kept = gap.is_none();
+                    self.input.record.gaps.extend(gap);
+                    is_kept
+                });
+            }
+        }
+    }
+
+    fn find_outside_part(&mut self, directory: &Path, entry: &Node, is_generator: bool) -> Option<BuildGap> {
+        let gap = |reason: GapReason, cause: String| BuildGap::new(reason, entry.span, cause, reason.next_step());
+        let written = entry.text("");
+        if !is_inline(written) && self.repository.is_remote(directory, written) {
+            let cause = format!("the remote resource `{}` was left out", repository_address(written));
+            return Some(gap(GapReason::Remote, cause));
+        }
+        if !is_generator {
+            return None;
+        }
+        let plugins = self.read_plugins(directory, entry).ok()?;
+        let kind = plugins.iter().find(|plugin| !is_built_in(plugin))?.text("kind");
+        Some(gap(
+            GapReason::Generator,
+            format!("the generator plugin `{kind}` was left out"),
+        ))
+    }
+
+    /// Removes `helmCharts`, and returns a job for each chart that is at hand.
+    fn take_helm_charts(&mut self, directory: &Path, root: &mut Node) -> BuildResult<Vec<BuildJob>> {
+        let mut jobs = Vec::new();
+        for item in take_field(root, "helmCharts").items() {
+            let release = read_helm_chart(self.repository, directory, root, item)?;
+            let collected = CollectedJob::from_release(self.repository, &release, span_at(item, "name"));
+            let is_missing = !collected.record.missing_charts.is_empty();
+            self.input.record.append(collected.record);
+            match collected.job {
+                Ok(job) => {
+                    self.input.count_inner(&job.input, item.span)?;
+                    jobs.push(job);
+                }
+                Err(problem) if is_missing => {
+                    self.input
+                        .record
+                        .gaps
+                        .push(BuildGap::from_problem(GapReason::MissingChart, &problem));
+                }
+                Err(problem) => return Err(problem),
+            }
+        }
+        take_field(root, "helmGlobals");
+        Ok(jobs)
+    }
+
+    /// Returns the text that names the job's output.
+    fn add_inner_job(&mut self, directory: &Path, job: BuildJob) -> String {
+        let name = format!("chart-{}.hagen", self.inner.len() + 1);
+        let path = directory.join(&name);
+        let copy = self.copy_path(&path);
+        self.inner.push(InnerJob { path, copy, job });
+        format!("./{name}")
+    }
+
+    fn read_copy(&self, directory: &Path, written: &str) -> String {
+        let copy = self.copy_path(&paths::normalize(&directory.join(written)));
+        text::decode(self.input.file(&copy).to_vec()).unwrap_or_default()
     }
 
     fn add_inline_patch(&mut self, entry: &Node) {
         if let Some(text) = entry.get("patch") {
             let documents = parse_inline_yaml(&self.repository.sources, text);
             self.input
+                .record
                 .secrets
                 .extend(secrets::in_manifests(text_at(text, &[]).unwrap_or_default()));
             self.trace.add_patches(documents, entry.get("target"));
@@ -215,11 +390,13 @@ impl OverlayCollector<'_> {
     fn add_secrets(&mut self, directory: &Path, generator: &Node) {
         let texts = |key: &str| list_at(generator, &[key]).filter_map(|item| text_at(item, &[]));
         self.input
+            .record
             .secrets
             .extend(texts("literals").map(secrets::assigned_value));
         for written in texts("envs").chain(text_at(generator, &["env"])) {
             if let Ok((_, bytes)) = self.read_file(&paths::normalize(&directory.join(written)), generator.span) {
                 self.input
+                    .record
                     .secrets
                     .extend(String::from_utf8_lossy(&bytes).lines().map(secrets::assigned_value));
             }
@@ -311,6 +488,7 @@ impl OverlayCollector<'_> {
             PathRole::Data | PathRole::KeyedData | PathRole::Plugin => self.trace.add_data(file),
         }
         self.input
+            .record
             .replaced
             .extend(matches!(role, PathRole::Resource | PathRole::Patch).then_some(file));
         self.input.add_file(self.copy_path(path), bytes, at)
@@ -335,7 +513,7 @@ impl OverlayCollector<'_> {
         let path = self.repository.resolve(directory, text, at)?;
         if !self.repository.is_directory(&path) {
             let (file, _) = self.read_file(&path, at)?;
-            self.input.replaced.insert(file);
+            self.input.record.replaced.insert(file);
             return Ok(self
                 .repository
                 .valid_documents(file)?
@@ -364,10 +542,7 @@ impl OverlayCollector<'_> {
     /// Returns the checked configuration as a YAML document.
     fn add_plugin(&mut self, directory: &Path, mut plugin: Node) -> BuildResult<String> {
         let kind = text_at(&plugin, &["kind"]).unwrap_or_default();
-        if text_at(&plugin, &["apiVersion"]) != Some("builtin")
-            || !BUILT_IN_KINDS.split(' ').any(|known| known == kind)
-            || plugin.get("items").is_some()
-        {
+        if !is_built_in(&plugin) {
             let at = plugin.get("kind").unwrap_or(&plugin).span;
             return Err(refused(
                 at,
@@ -382,6 +557,12 @@ impl OverlayCollector<'_> {
         self.add_inline_patch(&plugin);
         Ok(format!("---\n{}\n", plain::json(&plugin)))
     }
+}
+
+fn is_built_in(plugin: &Node) -> bool {
+    plugin.text("apiVersion") == "builtin"
+        && BUILT_IN_KINDS.split(' ').any(|known| known == plugin.text("kind"))
+        && plugin.get("items").is_none()
 }
 
 fn is_inline(text: &str) -> bool {

@@ -1,0 +1,267 @@
+//! Substitutes the variables of Flux's `postBuild`. They never come from the environment of the process.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::deployer::FoundDeployer;
+use super::nodes::{scalars, span_at};
+use super::output::TracedObjects;
+use super::printed::parse_objects;
+use super::program::MAX_OUTPUT_MIB;
+use super::record::{BuildGap, BuildRecord};
+use super::references::{DeployedName, ReferencedObjects, read_data};
+use super::repository::{BuildResult, failed};
+use super::secrets::MIN_SECRET_BYTES;
+use crate::diagnostics::gap::GapReason;
+use crate::document::{Node, NodeKind, Source, Span};
+use crate::knowledge::placeholders::placeholder;
+use crate::kubernetes::tree::ObjectTree;
+use crate::scan::map_spans;
+
+/// The label or annotation that exempts an object with the value `disabled`.
+const SWITCH: &str = "kustomize.toolkit.fluxcd.io/substitute";
+/// The most levels of variables inside defaults.
+const MAX_NESTING: usize = 8;
+
+/// The reason why the text that replaced a variable is not certain.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum VariableDoubt {
+    /// An unread source may override the default.
+    Default,
+    Unread,
+    Secret,
+    /// The expression changes the value, as in `${NAME/a/b}`.
+    Function,
+}
+
+struct OutputTooLarge;
+
+#[derive(Default)]
+struct VariableExpander {
+    /// `None` for a value that is encrypted, or that must stay out of reports.
+    values: BTreeMap<String, Option<String>>,
+    /// The last source that is not in the files.
+    unread: Option<DeployedName>,
+    /// The doubts about the current object, each with the name of its variable.
+    doubts: BTreeSet<(String, VariableDoubt)>,
+    written_bytes: usize,
+}
+
+/// Substitutes in the text of each object and parses it again, so that a variable may become a number or a list.
+pub(super) fn substitute(
+    traced: &mut TracedObjects,
+    deployer: &FoundDeployer,
+    referenced: &ReferencedObjects,
+    sources: &[Source],
+    record: &mut BuildRecord,
+) -> BuildResult<()> {
+    let mut expander = VariableExpander::new(deployer, referenced, &traced.objects, record);
+    let has_variables = !expander.values.is_empty()
+        || expander.unread.is_some()
+        || deployer.spec().text("postBuild.substituteStrategy") == "Always";
+    let Some(printed) = traced.printed.as_ref().filter(|_| has_variables) else {
+        return Ok(());
+    };
+    for object in traced.objects.iter_mut().filter(|object| !is_exempt(object)) {
+        let text = printed.document_text(object);
+        if !text.contains('$') {
+            continue;
+        }
+        let mut expanded = String::new();
+        expander.expand(text, 0, &mut expanded).map_err(|OutputTooLarge| {
+            let title = format!("the objects grow to more than {MAX_OUTPUT_MIB} MiB during substitution");
+            failed(
+                span_at(deployer.spec(), "postBuild"),
+                title,
+                "shorten the values, or split the build",
+            )
+        })?;
+        let uses = find_uses(object);
+        for (name, doubt) in std::mem::take(&mut expander.doubts) {
+            let used_at = uses.get(name.as_str()).map_or(object.span, |value| value.span);
+            expander.record_doubt(&name, doubt, printed.source_span(sources, used_at), record);
+        }
+        let parsed = parse_objects(&Source::new("substituted", expanded), 0).unwrap_or_default();
+        let Ok([mut substituted]) = <[Node; 1]>::try_from(parsed) else {
+            return Err(failed(
+                printed.source_span(sources, object.span),
+                "this object is not valid YAML after Flux has substituted its variables",
+                "correct the values, or write `$${NAME}` for a text that is no variable of Flux",
+            ));
+        };
+        copy_spans(object, &mut substituted);
+        *object = substituted;
+    }
+    Ok(())
+}
+
+fn is_exempt(object: &Node) -> bool {
+    let maps = ["metadata.labels", "metadata.annotations"];
+    maps.iter()
+        .any(|path| object.at(path).child(SWITCH).text("") == "disabled")
+}
+
+/// The first value of an object that uses each variable.
+fn find_uses(object: &Node) -> BTreeMap<&str, &Node> {
+    let mut uses = BTreeMap::new();
+    for value in scalars(object) {
+        for expression in value.text("").split("${").skip(1) {
+            uses.entry(split_name(expression).0).or_insert(value);
+        }
+    }
+    uses
+}
+
+/// Gives each field the span of the field in the same position, which holds the variable.
+fn copy_spans(original: &Node, changed: &mut Node) {
+    changed.span = original.span;
+    match (&original.kind, &mut changed.kind) {
+        (NodeKind::List(old), NodeKind::List(new)) if old.len() == new.len() => {
+            old.iter().zip(new).for_each(|(old, new)| copy_spans(old, new));
+        }
+        (NodeKind::Map(old), NodeKind::Map(new)) if old.len() == new.len() => {
+            for (old, new) in old.iter().zip(new) {
+                new.key_span = old.key_span;
+                copy_spans(&old.value, &mut new.value);
+            }
+        }
+        _ => map_spans(changed, &|span| *span = original.span),
+    }
+}
+
+impl VariableExpander {
+    /// A source may be among the deployer's `own` objects: it is applied by hand once, and by the deployer afterwards.
+    fn new(deployer: &FoundDeployer, referenced: &ReferencedObjects, own: &[Node], record: &mut BuildRecord) -> Self {
+        let mut expander = Self::default();
+        let post_build = deployer.spec().child("postBuild");
+        for reference in post_build.child("substituteFrom").items() {
+            let name = DeployedName::from_reference(reference, &deployer.object);
+            let deployed = referenced.get(&name);
+            record
+                .used
+                .extend(deployed.into_iter().flat_map(scalars).map(|value| value.span.file));
+            if let Some(source) = deployed.or_else(|| own.iter().find(|object| DeployedName::of(object) == name)) {
+                expander.add_source(source);
+                continue;
+            }
+            if !expander.values.is_empty() {
+                let text = format!(
+                    "{} {} is not in the files, and overrides no variable",
+                    name.kind, name.name
+                );
+                record.assume(span_at(reference, "name"), text);
+            }
+            expander.unread = Some(name);
+        }
+        for (name, value) in post_build.child("substitute").entries() {
+            expander
+                .values
+                .insert(name.to_owned(), Some(value.text("").replace('\n', "")));
+        }
+        expander
+    }
+
+    fn add_source(&mut self, source: &Node) {
+        let is_secret = source.text("kind") == "Secret";
+        for (name, value) in read_data(source) {
+            let text = value.map(|value| value.text("").replace('\n', ""));
+            // A value that reports would mask never enters an object, so no name or hash can be derived from it.
+            let shown = text.filter(|text| !is_secret || text.len() < MIN_SECRET_BYTES);
+            self.values.insert(name.to_owned(), shown);
+        }
+    }
+
+    fn expand(&mut self, mut text: &str, depth: usize, out: &mut String) -> Result<(), OutputTooLarge> {
+        while let Some((before, rest)) = text.split_once('$') {
+            self.write(before, out)?;
+            let Some(body) = rest.strip_prefix('{') else {
+                // `$$` is an escaped dollar sign, and `$NAME` is no variable.
+                self.write("$", out)?;
+                text = rest.strip_prefix('$').unwrap_or(rest);
+                continue;
+            };
+            let Some(end) = find_closing_brace(body) else {
+                return self.write(&text[before.len()..], out);
+            };
+            self.expand_variable(&body[..end], depth, out)?;
+            text = &body[end + 1..];
+        }
+        self.write(text, out)
+    }
+
+    fn expand_variable(&mut self, expression: &str, depth: usize, out: &mut String) -> Result<(), OutputTooLarge> {
+        let (name, operation) = split_name(expression);
+        let default = [":=", ":-", "="]
+            .iter()
+            .find_map(|operator| operation.strip_prefix(operator));
+        let is_supported = depth < MAX_NESTING && (operation.is_empty() || default.is_some());
+        let doubt = match self.values.get(name).cloned() {
+            Some(None) => VariableDoubt::Secret,
+            None if self.unread.is_some() && default.is_none() => VariableDoubt::Unread,
+            _ if !is_supported => VariableDoubt::Function,
+            Some(Some(value)) if !value.is_empty() => return self.write(&value, out),
+            value => {
+                if value.is_none() && self.unread.is_some() {
+                    self.doubts.insert((name.to_owned(), VariableDoubt::Default));
+                }
+                return self.expand(default.unwrap_or_default(), depth + 1, out);
+            }
+        };
+        self.doubts.insert((name.to_owned(), doubt));
+        self.write(&placeholder(name), out)
+    }
+
+    fn write(&mut self, text: &str, out: &mut String) -> Result<(), OutputTooLarge> {
+        self.written_bytes += text.len();
+        if self.written_bytes as u64 > MAX_OUTPUT_MIB << 20 {
+            return Err(OutputTooLarge);
+        }
+        out.push_str(text);
+        Ok(())
+    }
+
+    /// The texts leave out the namespace, so that the copies of a source in many namespaces give one line.
+    fn record_doubt(&self, name: &str, doubt: VariableDoubt, at: Span, record: &mut BuildRecord) {
+        let unread = self
+            .unread
+            .as_ref()
+            .map(|source| format!("{} {}", source.kind, source.name));
+        let unread = unread.unwrap_or_default();
+        let why = match doubt {
+            VariableDoubt::Default => {
+                return record.assume(
+                    at,
+                    format!("the variable {name} has its default; {unread} is not in the files"),
+                );
+            }
+            VariableDoubt::Unread => format!("{unread} is not in the files"),
+            VariableDoubt::Secret => "its value is secret".to_owned(),
+            VariableDoubt::Function => "hagen evaluates no expression but a default".to_owned(),
+        };
+        let cause = format!("the variable {name} is unknown, because {why}");
+        let next_step =
+            "unless the value is secret, set it in `postBuild.substitute` or in a ConfigMap that the entry deploys";
+        record.gaps.push(BuildGap {
+            is_placeholder: true,
+            ..BuildGap::new(GapReason::Value, at, cause, next_step)
+        });
+    }
+}
+
+fn split_name(expression: &str) -> (&str, &str) {
+    let end = expression.find(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+    expression.split_at(end.unwrap_or(expression.len()))
+}
+
+/// The end of an expression whose default may hold further expressions.
+fn find_closing_brace(body: &str) -> Option<usize> {
+    let mut open = 0_usize;
+    for (at, c) in body.char_indices() {
+        match c {
+            '{' if body[..at].ends_with('$') => open += 1,
+            '}' if open == 0 => return Some(at),
+            '}' => open -= 1,
+            _ => {}
+        }
+    }
+    None
+}

@@ -1,0 +1,33 @@
+//! The kinds of objects that deploy further objects.
+
+use super::tree::ObjectTree;
+
+/// A deployer of Flux or Argo CD.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum DeployerType {
+    Kustomization,
+    HelmRelease,
+    Application,
+    ApplicationSet,
+    /// The template of the Flux Operator. It is never built, but must be listed as a gap.
+    ResourceSet,
+}
+
+impl DeployerType {
+    pub(crate) fn of(object: &impl ObjectTree) -> Option<Self> {
+        let (group, _) = object.text("apiVersion").split_once('/')?;
+        match (group, object.text("kind")) {
+            ("kustomize.toolkit.fluxcd.io", "Kustomization") => Some(Self::Kustomization),
+            ("helm.toolkit.fluxcd.io", "HelmRelease") => Some(Self::HelmRelease),
+            ("argoproj.io", "Application") => Some(Self::Application),
+            ("argoproj.io", "ApplicationSet") => Some(Self::ApplicationSet),
+            ("fluxcd.controlplane.io", "ResourceSet") => Some(Self::ResourceSet),
+            _ => None,
+        }
+    }
+}
+
+/// Whether it is a HelmChart of k3s, which installs a chart too. `--build` does not expand it.
+pub(crate) fn is_k3s_chart(object: &impl ObjectTree) -> bool {
+    object.text("kind") == "HelmChart" && object.text("apiVersion").starts_with("helm.cattle.io/")
+}
