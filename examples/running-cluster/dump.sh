@@ -25,7 +25,9 @@ kinds='
     replicas.longhorn.io volumes.longhorn.io mongodbcommunity.mongodbcommunity.mongodb.com
     perconaservermongodbs.psmdb.percona.com perconaxtradbclusters.pxc.percona.com rabbitmqclusters.rabbitmq.com
     snapshotschedules.snapscheduler.backube volumesnapshots.snapshot.storage.k8s.io
-    replicationsources.volsync.backube
+    replicationsources.volsync.backube dragonflies.dragonflydb.io innodbclusters.mysql.oracle.com
+    mysqlbackups.mysql.oracle.com perconaservermongodbbackups.psmdb.percona.com
+    perconaxtradbclusterbackups.pxc.percona.com
 '
 # kubectl also fails if only an API such as that of metrics is down.
 served=$(kubectl "$@" api-resources --verbs=list -o name) || [ -n "$served" ]

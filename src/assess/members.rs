@@ -1,7 +1,15 @@
 //! The size of a declared store, where its entry leaves that to its workloads or places.
 
-use crate::blueprint::Blueprint;
 use crate::blueprint::declared_stores::DeclaredStore;
+use crate::blueprint::unknown_settings::UnknownSetting;
+use crate::blueprint::{Blueprint, Service};
+
+/// The least number of a service's pods, unless it is unknown.
+pub(crate) fn count_replicas(blueprint: &Blueprint, service: &Service) -> Option<u32> {
+    let added = blueprint.extensions().services.get(service.name.as_str());
+    let is_unknown = added.is_some_and(|added| added.unknown.contains(&UnknownSetting::Replicas));
+    (!is_unknown).then_some(service.spec.replicas.min)
+}
 
 pub(crate) fn count_members(blueprint: &Blueprint, store: &DeclaredStore) -> Option<u32> {
     let services = store
@@ -9,8 +17,8 @@ pub(crate) fn count_members(blueprint: &Blueprint, store: &DeclaredStore) -> Opt
         .iter()
         .filter_map(|name| blueprint.service(name.as_str()));
     let pods = services
-        .map(|service| service.spec.replicas.min)
-        .sum::<u32>()
+        .map(|service| count_replicas(blueprint, service))
+        .sum::<Option<u32>>()?
         .max(store.places.len() as u32);
     store
         .members

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::pod_place::PodPlace;
 use super::raw::{ENDPOINT, LINE, Name, Tier, Url, prose};
 use super::units::Duration;
+use super::unknown_settings::UnknownSettings;
 use crate::kubernetes::scheduling::MemberSpread;
 
 const REGION_NAME: &str = r"^[a-z0-9-]+$";
@@ -112,6 +113,11 @@ pub(crate) struct DeclaredStore {
     #[schemars(extend("examples" = [["its configuration is in a Secret"]]))]
     #[serde(deserialize_with = "prose::joined")]
     pub unread: Vec<String>,
+    /// The settings that `hagen import --build` could not read, because they come from an unknown variable. While any
+    /// is listed, `hagen assess` reports UNKNOWN for every scenario that replicas could decide.
+    #[serde(default, skip_serializing_if = "UnknownSettings::is_empty")]
+    #[schemars(extend("examples" = [["replicas"]]))]
+    pub unknown: UnknownSettings,
     /// The datastore's address. hagen renders each client's environment variable and egress rule from it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String", regex(pattern = ENDPOINT), extend("examples" = ["tcp://db.example.com:3306"]))]
@@ -350,6 +356,9 @@ pub(crate) struct DeclaredBackup {
     #[serde(deserialize_with = "prose::joined")]
     pub unusable: Option<String>,
 }
+
+/// The key in `backups` that an import gives to a datastore whose backups it cannot read. It names no object.
+pub(crate) const UNREAD_BACKUP: &str = "unread";
 
 impl DeclaredBackup {
     pub(crate) fn describe_place(&self) -> String {

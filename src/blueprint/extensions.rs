@@ -14,6 +14,7 @@ use serde_json::Value;
 use super::account::{AccountTargets, DestinationExtensions};
 use super::cluster_spec::KeptGroup;
 use super::probes::IndependentLiveness;
+use super::unknown_settings::UnknownSettings;
 use super::{raw, schema_form};
 use crate::document::de::TypeError;
 use crate::document::node::{Node, NodeKind};
@@ -43,6 +44,7 @@ const ADDED_FIELDS: &[&[&str]] = &[
     &["services", "*", "metrics", "enabled"],
     &["services", "*", "route", "aliases"],
     &["services", "*", "sameZoneRouting"],
+    &["services", "*", "unknown"],
     &["postgres", "*", "fence"],
     &["postgres", "*", "kubernetes"],
     &["postgres", "*", "migrateFrom"],
@@ -109,6 +111,11 @@ pub(crate) struct ServiceExtensions {
     /// if the service has no public route, and its clients cannot send a pod more than 120% of the average load.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) same_zone_routing: Option<bool>,
+    /// The settings that `hagen import --build` could not read, because they come from an unknown variable. While any
+    /// is listed, `hagen assess` reports UNKNOWN for every scenario that replicas could decide.
+    #[serde(skip_serializing_if = "UnknownSettings::is_empty")]
+    #[schemars(extend("examples" = [["replicas"]]))]
+    pub(crate) unknown: UnknownSettings,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]

@@ -51,6 +51,7 @@ pub(crate) mod secret_entries;
 pub(crate) mod storage;
 pub(crate) mod strategy;
 pub(crate) mod switch_needs;
+pub(crate) mod unknown_settings;
 pub mod validate;
 pub(crate) mod vendor;
 pub mod version;

@@ -9,9 +9,11 @@ use super::kinds::{group_and_kind, is_namesake};
 use super::scope::{ImportScope, namespace_of};
 use super::volume_copies::ReportedCopies;
 use crate::knowledge::date::timestamp_seconds;
+use crate::knowledge::provisioners::names_local_provisioner;
 use crate::knowledge::units::Duration;
 use crate::kubernetes::tree::ObjectTree;
 use crate::state::running::RunningSources;
+use crate::state::running::unread::UnreadPart;
 
 const CLUSTER_KINDS: [&str; 4] = ["Namespace", "Node", "PersistentVolume", "StorageClass"];
 
@@ -20,12 +22,15 @@ pub(super) type ObjectIndex<'a> = BTreeMap<(&'a str, &'a str), &'a Value>;
 
 pub(super) struct ClusterObjects<'a> {
     pub scope: &'a ImportScope,
+    pub sources: &'a RunningSources,
     /// The objects that lie in no namespace.
     pub shared: ObjectIndex<'a>,
     by_kind: BTreeMap<&'a str, Vec<&'a Value>>,
     /// The groups and kinds of which the cluster may have objects that are missing here.
     pub unlisted: Vec<(&'a str, &'a str)>,
     pub has_terraform: bool,
+    /// Whether something that was not read installs a provisioner of node-local volumes.
+    pub has_unread_local_provisioner: bool,
     /// The time at which the objects were read, in seconds since 1970.
     observed_at: u64,
     /// The zone of each node, which `places` derives on first use.
@@ -57,6 +62,19 @@ fn newest_time(object: &Value) -> Option<u64> {
         .max()
 }
 
+fn has_unread_local_provisioner(sources: &RunningSources) -> bool {
+    let deployers = Vec::from_iter(
+        sources
+            .objects
+            .iter()
+            .filter_map(|object| UnreadPart::from_deployer(&object.value)),
+    );
+    let parts = sources.unread_parts.iter().chain(&deployers);
+    parts
+        .flat_map(|part| part.sources.iter().chain([&part.name]))
+        .any(|name| names_local_provisioner(name))
+}
+
 impl<'a> ClusterObjects<'a> {
     pub(super) fn new(sources: &'a RunningSources, scope: &'a ImportScope, now: Option<u64>) -> Self {
         let mut shared = ObjectIndex::new();
@@ -79,6 +97,7 @@ impl<'a> ClusterObjects<'a> {
             .max();
         Self {
             scope,
+            sources,
             shared,
             by_kind,
             unlisted: sources
@@ -87,6 +106,7 @@ impl<'a> ClusterObjects<'a> {
                 .map(|(group, kind)| (group.as_str(), kind.as_str()))
                 .collect(),
             has_terraform: !sources.terraform.is_empty(),
+            has_unread_local_provisioner: has_unread_local_provisioner(sources),
             observed_at: now.or(newest).unwrap_or_default(),
             node_zones: OnceLock::new(),
             controllers: OnceLock::new(),

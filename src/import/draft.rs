@@ -17,14 +17,16 @@ pub(super) struct ImportedStore {
     pub spec: DeclaredStore,
     /// The names of its Services, or its whole host names outside the cluster.
     pub hosts: Vec<String>,
-    /// The name of an unknown object, after which its operator probably names the Services.
-    pub host_stem: Option<String>,
+    /// The names after which an unknown operator or an unread chart probably names the Services.
+    pub host_stems: Vec<String>,
     /// The host at which workloads call a store that the sources do not define. It may come from a Secret.
     pub called_host: Option<String>,
     /// The names of the Secrets that belong to it.
     pub secrets: Vec<String>,
     /// The labels that all of its pods have.
     pub pod_labels: BTreeMap<String, String>,
+    /// The classes of the PVCs that its operator creates. `None` stands for the default class.
+    pub storage_classes: Vec<Option<String>>,
     pub notes: Vec<String>,
 }
 

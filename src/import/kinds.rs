@@ -28,6 +28,9 @@ const SURROUNDINGS: [(&str, &str); 15] = [
     ("acid.zalan.do", "OperatorConfiguration"),
 ];
 
+/// Longhorn's schedule of backups.
+pub(super) const RECURRING_JOB: (&str, &str) = ("longhorn.io", "RecurringJob");
+
 /// The kinds that `--live` lists.
 pub(crate) fn listed_kinds() -> impl Iterator<Item = (&'static str, &'static str)> {
     WORKLOADS
@@ -76,6 +79,7 @@ pub(super) fn is_unknown(object: &Value) -> bool {
     runs_pods
         || (is_custom || may_be_misspelt)
             && !is_covered(group, kind)
+            && (group, kind) != RECURRING_JOB
             && !listed_kinds().any(|known| known == (group, kind))
 }
 
@@ -104,6 +108,7 @@ mod tests {
                 .replace("sss", "sses");
             let plural = match kind {
                 "Redis" => "redis",
+                "Dragonfly" => "dragonflies",
                 "Elasticsearch" => "elasticsearches",
                 "MongoDBCommunity" => "mongodbcommunity",
                 _ => &plural,

@@ -17,15 +17,18 @@ mod naming;
 mod needs;
 mod objects;
 pub(crate) mod origins;
+mod placeholders;
 mod places;
 mod proposals;
 mod regions;
+mod releases;
 pub(crate) mod repair;
 mod rest;
 mod scope;
 mod services;
 mod stores;
 mod unknown_objects;
+mod unknown_stores;
 mod value_types;
 mod volume_copies;
 mod workload;
@@ -36,6 +39,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::scan::FileSet;
 use crate::state::running::RunningSources;
+pub(crate) use crate::state::running::built::BuildNotes;
 use cluster::ClusterObjects;
 use draft::Draft;
 pub(crate) use header::StatedFacts;
@@ -70,6 +74,9 @@ pub(crate) struct Imported {
     pub conflicts: Vec<String>,
     /// The parts of the sources that could not be read.
     pub gaps: Vec<String>,
+    pub build: BuildNotes,
+    /// Whether plain manifests were left out because an overlay or a deployer may change them.
+    pub lacks_base: bool,
     /// The sources as `diff --against` takes them.
     pub paths: Vec<String>,
     /// Whether it has only proposals.
@@ -81,6 +88,13 @@ pub(crate) struct Imported {
     /// What `--managed` proposes for every other PostgreSQL.
     pub migration: MigrationProposal,
     pub prospects: MigrationProspects,
+}
+
+impl Imported {
+    /// Whether a file, a directory or a part of a build was not read.
+    pub(crate) fn has_gaps(&self) -> bool {
+        !self.gaps.is_empty() || !self.build.gaps.is_empty()
+    }
 }
 
 /// What hagen refuses in an imported text.
@@ -155,6 +169,8 @@ fn explain_empty(
         Some(gap) if !matches!(choice, NamespaceChoice::Named(_)) => {
             (Some(format!("{}: {}", gap.source, gap.why)), Some(gap.hint.clone()))
         }
+        // The command lists all gaps of a build.
+        _ if !sources.build.gaps.is_empty() => (None, None),
         _ => (unread.cloned(), None),
     };
     let reason = reason
@@ -189,6 +205,9 @@ pub(crate) fn import_blueprint(
 ) -> Result<Imported, ImportError> {
     let mode = options.mode;
     sources.objects.extend(places::implied_node(&sources.objects));
+    sources
+        .unread_parts
+        .extend(placeholders::list_untargeted_backups(&sources));
     let scope = ImportScope::new(&sources.objects, options.namespaces);
     let local = sources
         .objects
@@ -220,17 +239,16 @@ pub(crate) fn import_blueprint(
         .iter()
         .map(|gap| format!("{}: {}; {}", gap.source, gap.why, gap.hint))
         .collect();
-    draft.unread.extend(
-        gaps.iter()
-            .cloned()
-            .chain(scope::describe_unknown(&sources.objects, &scope)),
-    );
+    draft
+        .unread
+        .extend(gaps.iter().cloned().chain(scope::describe_unknown(&sources, &scope)));
     draft.unread.extend(
         conflicts
             .iter()
             .map(|conflict| conflict.trim_end_matches('.').to_owned()),
     );
     draft.unread.extend(mistyped);
+    draft.unread.extend(sources.build.gaps.iter().map(ToString::to_string));
     if !scope.others.is_empty() {
         let others = scope.describe_others();
         draft.unread.insert(format!(
@@ -288,6 +306,7 @@ pub(crate) fn import_blueprint(
             }
         };
         takeovers = Takeovers::new(objects, stores, region);
+        takeovers.leave_unknown(objects);
         takeovers.leave_refused(|tried| {
             let errors = find_misfits(&render(&conversions, tried), &origins).errors;
             errors.into_iter().find(|error| !known.contains(error))
@@ -307,6 +326,8 @@ pub(crate) fn import_blueprint(
         workloads: services.len() + missed + left_out.len(),
         conflicts,
         gaps,
+        build: sources.build.clone(),
+        lacks_base: sources.lacks_base,
         paths: sources.paths.clone(),
         namespaces: scope.namespaces.clone(),
         is_empty,

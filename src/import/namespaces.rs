@@ -10,7 +10,7 @@ use super::objects::NamespaceObjects;
 use super::origins::{LocatedOrigins, Origin};
 use super::places::{self, ClusterPlaces};
 use super::workload::{ImportedWorkload, RelatedObjects};
-use super::{needs, regions, stores, workload_origins};
+use super::{needs, placeholders, regions, stores, workload_origins};
 use crate::kubernetes::selector::NAMESPACE_NAME;
 use crate::path;
 
@@ -165,12 +165,15 @@ pub(super) fn draft_system<'a>(
     );
     let region = regions::primary_region(&namespaces[0], &drafts).to_owned();
     let mut cluster = ClusterPlaces::new(&namespaces[0], &drafts);
-    for (objects, draft) in namespaces.iter().zip(&mut drafts) {
+    for draft in &mut drafts {
         draft.region.clone_from(&region);
-        // A job's needs tell which store lies behind a Secret or a pooler.
-        stores::backups::import_backups(objects, draft);
+    }
+    // A job's needs tell which store lies behind a Secret or a pooler.
+    stores::backups::import_backups(namespaces, &mut drafts);
+    for (objects, draft) in namespaces.iter().zip(&mut drafts) {
         stores::extend_short_retentions(draft);
         places::import_places(objects, draft, &mut cluster);
+        placeholders::mark_unknown(objects, draft);
     }
     cluster.add_origins(&mut drafts[0].origins);
     let mut claim_names = BTreeSet::from_iter(drafts.iter().flat_map(|draft| draft.claim_templates.clone()));

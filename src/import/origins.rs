@@ -1,6 +1,7 @@
 //! Maps the fields of an imported blueprint back to the objects that they came from.
 
 use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
 
 use serde_json::Value;
 
@@ -9,6 +10,7 @@ use crate::document::{Node, Path, Span};
 use crate::knowledge::units::Duration;
 use crate::scan::containers::ObjectField;
 use crate::scan::objects::all_objects;
+use crate::state::running::built::BuiltText;
 
 /// The field of an object that sets a field of the blueprint, or would set it.
 #[derive(Debug, Clone, Default)]
@@ -21,6 +23,8 @@ pub(crate) struct Origin {
     pub advice: Option<String>,
     /// For a backup with a status: the time since it last succeeded.
     pub last_success: Option<Duration>,
+    /// The file and the line of something that was not read, and therefore has no span.
+    pub position: Option<(String, usize)>,
     span: Option<Span>,
 }
 
@@ -71,6 +75,17 @@ impl Origins {
         self.0.insert(path, origin);
     }
 
+    pub(super) fn get(&self, path: &Path) -> Option<&Origin> {
+        self.0.get(path)
+    }
+
+    /// The origins of a field and of all fields in it.
+    pub(super) fn below(&self, path: &Path) -> impl Iterator<Item = &Origin> {
+        self.0
+            .range(path..)
+            .map_while(move |(at, origin)| at.starts_with(path).then_some(origin))
+    }
+
     /// Moves the origins of some entries of a section to their new names.
     pub(super) fn rename(&mut self, section: &str, renamed: &BTreeMap<String, String>) {
         for (old, new) in renamed {
@@ -103,10 +118,16 @@ impl Origins {
                     .filter(|it| !it.text.is_empty())?;
                 Some((source.name.clone(), source.position(span.start).line))
             });
+            let position = origin.position.clone().or(position);
             let release = helm_release(objects.find(&origin.kind, &origin.name)).map(str::to_owned);
             LocatedOrigin {
+                namespace: objects.find(&origin.kind, &origin.name)["metadata"]["namespace"]
+                    .as_str()
+                    .map(str::to_owned),
                 origin,
                 release,
+                built: span.and_then(|span| Some((Arc::clone(objects.cluster.sources.built.get(&span.file)?), span))),
+                traced: OnceLock::new(),
                 position,
             }
         };
@@ -123,10 +144,29 @@ impl Origins {
 #[derive(Debug, Clone)]
 pub(crate) struct LocatedOrigin {
     pub origin: Origin,
+    /// The namespace that the object names.
+    pub namespace: Option<String>,
     /// The Helm release of the object.
     pub release: Option<String>,
-    /// The file and the line. A live object has none.
-    pub position: Option<(String, usize)>,
+    position: Option<(String, usize)>,
+    /// The place in the output of a build, which is traced only if a report shows it.
+    built: Option<(Arc<BuiltText>, Span)>,
+    traced: OnceLock<(String, usize)>,
+}
+
+impl LocatedOrigin {
+    /// The file and the line that the user can edit. A live object has none.
+    pub(crate) fn position(&self) -> Option<&(String, usize)> {
+        self.position.as_ref().or_else(|| {
+            let (text, span) = self.built.as_ref()?;
+            Some(self.traced.get_or_init(|| (text.trace)(*span)))
+        })
+    }
+
+    /// The object of Flux or Argo CD that deploys it.
+    pub(crate) fn deployer(&self) -> Option<&str> {
+        self.built.as_ref()?.0.deployer.as_deref()
+    }
 }
 
 /// The located origins by path in the blueprint.

@@ -6,15 +6,21 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::kinds::{group_and_kind, is_listed_store, is_operated, is_unknown, is_workload};
-use super::unknown_objects::is_unknown_store;
+use super::unknown_stores::{may_keep_data, store_target_namespace};
 use crate::document::Source;
 use crate::kubernetes::tree::str_or_empty;
 use crate::scan::FileSet;
 use crate::scan::stores::zalando_operator::may_configure_spilo;
+use crate::state::running::unread::UnreadPart;
 use crate::state::running::{RunningSources, SourceObject};
 
 pub(super) fn namespace_of(object: &Value) -> &str {
     str_or_empty(&object["metadata"]["namespace"])
+}
+
+/// A release that stands for a datastore belongs to the namespace of its pods, where its clients and backups are.
+fn home_namespace(object: &Value) -> &str {
+    store_target_namespace(object).unwrap_or_else(|| namespace_of(object))
 }
 
 /// The number of workloads and stores in each namespace that the objects name.
@@ -22,9 +28,15 @@ fn count_by_namespace(objects: &[SourceObject]) -> BTreeMap<String, usize> {
     let counted = objects
         .iter()
         .map(|it| &it.value)
-        .filter(|it| is_workload(it) || is_operated(it) || is_listed_store(it) || is_unknown_store(it));
+        .filter(|it| is_workload(it) || is_operated(it) || is_listed_store(it) || may_keep_data(it));
     let distinct: BTreeSet<[&str; 3]> = counted
-        .map(|it| [&it["metadata"]["namespace"], &it["kind"], &it["metadata"]["name"]].map(str_or_empty))
+        .map(|it| {
+            [
+                home_namespace(it),
+                str_or_empty(&it["kind"]),
+                str_or_empty(&it["metadata"]["name"]),
+            ]
+        })
         .collect();
     let mut counts = BTreeMap::new();
     distinct
@@ -94,7 +106,7 @@ impl ImportScope {
 
     /// The position in `namespaces` of an object's namespace.
     pub(super) fn position(&self, object: &Value) -> Option<usize> {
-        match namespace_of(object) {
+        match home_namespace(object) {
             "" => Some(0),
             namespace => self.find(namespace),
         }
@@ -157,11 +169,19 @@ pub(super) fn abridge<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> Stri
 }
 
 /// One line for each unknown kind, and for each workload without a name.
-pub(super) fn describe_unknown(objects: &[SourceObject], scope: &ImportScope) -> Vec<String> {
+pub(super) fn describe_unknown(sources: &RunningSources, scope: &ImportScope) -> Vec<String> {
     let mut kinds = BTreeMap::<_, BTreeSet<&str>>::new();
     let mut lines = Vec::new();
-    for object in objects
+    // The gap of a deployer that was not built says more than this line would.
+    let has_gap = |object: &SourceObject| {
+        let (group, _) = group_and_kind(&object.value);
+        let is_followed = group != "helm.cattle.io" && sources.built.contains_key(&object.span.file);
+        is_followed && UnreadPart::from_deployer(&object.value).is_some()
+    };
+    for object in sources
+        .objects
         .iter()
+        .filter(|object| !has_gap(object))
         .map(|it| &it.value)
         .filter(|object| scope.position(object).is_some())
     {

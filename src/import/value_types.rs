@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::kinds::{group_and_kind, has_pods, listed_kinds};
 use crate::document::Step;
+use crate::knowledge::placeholders::has_placeholder;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::schema::{Breach, KUBERNETES_SCHEMAS};
 
@@ -22,6 +23,7 @@ fn find_mistyped(object: &Value) -> Vec<(String, Vec<Step>)> {
         .unwrap_or_default();
     violations.retain(|violation| {
         violation.node.is_set()
+            && !has_placeholder(violation.node.text(""))
             && matches!(
                 violation.breach,
                 Breach::Type {

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::draft::Draft;
 use super::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use super::origins::{Origin, Origins};
+use crate::blueprint::names;
 use crate::kubernetes::kinds::pod_field;
 use crate::kubernetes::tree::ObjectTree;
 use crate::path;
@@ -95,18 +96,31 @@ fn add_workload_origins(origins: &mut Origins, name: &str, object: &Value, scale
         None => within(object, "spec.replicas"),
     };
     add("replicas.min", replicas.advice(replica_advice(spec, pod)));
+    let most_replicas = match scaler {
+        Some(scaler) if scaler["kind"] == "ScaledObject" => within(scaler, "spec.maxReplicaCount"),
+        Some(scaler) => within(scaler, "spec.maxReplicas"),
+        None => within(object, "spec.replicas"),
+    };
+    add(
+        "replicas.max",
+        most_replicas.advice("let an autoscaler double the number of pods"),
+    );
+
+    // By default a hard constraint still counts a lost node or zone, and can leave the new pods Pending.
     let spread = in_pod("topologySpreadConstraints");
-    add(
-        "spread.zone",
-        spread
-            .clone()
-            .advice("spread the pods by `topology.kubernetes.io/zone`"),
-    );
-    add(
-        "spread.node",
-        spread.clone().advice("spread the pods by `kubernetes.io/hostname`"),
-    );
+    for (field, key) in [("spread.zone", names::ZONE), ("spread.node", names::HOSTNAME)] {
+        let advice = format!("spread the pods by `{key}`, with `nodeTaintsPolicy: Honor`");
+        add(field, spread.clone().advice(advice));
+    }
     add("spread", spread);
+    if kind == "StatefulSet" {
+        let advice =
+            "if its other pods take over, set its `replication` and `failover.time` under `stores` in an overlay";
+        add(
+            "adopted.spec.volumeClaimTemplates",
+            within(object, "spec.volumeClaimTemplates").advice(advice),
+        );
+    }
     if kind == "Deployment" {
         add(
             "rollout.maxSurge",

@@ -122,6 +122,13 @@ impl PlacedWord<'_> {
         self.before.trim_end_matches(['{', '(']).ends_with('$')
     }
 
+    /// Whether a program or a person replaces it before use: `%s`, `%(host)s`, `{host}` or `<host>`.
+    fn is_placeholder(self) -> bool {
+        let brackets = [("%(", ')'), ("{", '}'), ("<", '>')];
+        let is_enclosed = |(open, close): (&str, char)| self.before.ends_with(open) && self.after.starts_with(close);
+        self.before.ends_with('%') || brackets.into_iter().any(is_enclosed)
+    }
+
     /// Whether it may belong to a login, a mail address, a path or a query, or is completed by a variable.
     fn is_fragment(self, is_in_url: bool) -> bool {
         let before = self.before.rsplit([' ', ',']).next().unwrap_or_default();
@@ -226,6 +233,8 @@ struct HostScanner<'a> {
     /// Whether the key already has a value.
     has_value: bool,
     is_code: bool,
+    /// Whether the text lists `targets` in the format of Prometheus.
+    is_scrape_config: bool,
     lines_since_store: usize,
     /// The names that the text itself defines, as nginx's `upstream` does.
     aliases: BTreeSet<&'a str>,
@@ -344,8 +353,9 @@ impl<'a> HostScanner<'a> {
             });
         }
 
-        // A program connects to a receiver of telemetry, but does not depend on it.
+        // A program connects to a receiver or a source of telemetry, but does not depend on it.
         let is_telemetry = port.is_some_and(|port| TELEMETRY_PORTS.contains(&port))
+            || self.is_scrape_config && self.key == "targets"
             || !has_store_form(scheme, port) && mentions_telemetry(self.key);
         if !is_telemetry {
             self.found.insert(mention);
@@ -360,7 +370,10 @@ impl<'a> HostScanner<'a> {
         let is_hostless = port.is_none() && scheme.is_some_and(|scheme| lists_word(HOSTLESS_SCHEMES, scheme));
         let is_number = host.bytes().all(|b| b.is_ascii_digit());
         let is_auth_method = self.key.ends_with("auth-host") && lists_word(AUTH_METHODS, host);
-        let is_other_value = is_path || is_hostless || is_number || is_auth_method;
+        // The shell prints the word in `${DB_HOST:?required}` if the variable is unset.
+        let is_message = word.before.ends_with(":?");
+        let is_other_value =
+            is_path || is_hostless || is_number || is_auth_method || is_message || word.is_placeholder();
         if self.meaning == KeyMeaning::Uncalled || is_other_value || host.contains('_') {
             return None;
         }
@@ -454,6 +467,7 @@ fn scan_text<'a>(name: &'a str, text: &'a str) -> HostScanner<'a> {
         is_code: name
             .rsplit_once('.')
             .is_some_and(|(_, ending)| lists_word(CODE_ENDINGS, ending)),
+        is_scrape_config: text.contains("static_configs"),
         lines_since_store: usize::MAX,
         aliases: BTreeSet::new(),
         found: BTreeSet::new(),

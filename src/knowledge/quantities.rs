@@ -162,6 +162,23 @@ pub(crate) fn prometheus_duration(text: &str) -> Option<std::time::Duration> {
     }
 }
 
+/// Parses a duration of restic, such as `1y2m3d4h`. A month counts as the shortest one, 28 days.
+pub(crate) fn restic_duration(text: &str) -> Option<std::time::Duration> {
+    let mut hours = 0;
+    for part in text.split_inclusive(char::is_alphabetic) {
+        let (count, unit) = split_integer(part)?;
+        let unit_hours = match unit {
+            "h" => 1,
+            "d" => 24,
+            "m" => 28 * 24,
+            "y" => 365 * 24,
+            _ => return None,
+        };
+        hours += u64::from(u16::try_from(count).ok()?) * unit_hours;
+    }
+    (hours > 0).then(|| std::time::Duration::from_secs(hours * 3600))
+}
+
 /// Parses a `retentionPolicy` of Barman into days: `30d`, `4w` or `3m`.
 pub(crate) fn barman_retention_days(policy: &str) -> Option<u32> {
     let in_days = |(unit, days)| policy.strip_suffix(unit)?.parse::<u32>().ok()?.checked_mul(days);

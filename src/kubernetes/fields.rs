@@ -3,7 +3,6 @@
 use super::tree::ObjectTree;
 use crate::knowledge::catalog::paths::{FieldPath, FieldPaths};
 
-const ROOT_KEYS: [&str; 3] = ["metadata", "spec", "status"];
 const OFF_WORDS: [&str; 5] = ["", "0", "false", "no", "off"];
 
 /// An object, and the part of it from which the paths start that begin with none of its own top keys.
@@ -36,8 +35,7 @@ impl<'a, T: ObjectTree> RowFields<'a, T> {
     }
 
     pub(crate) fn follow(&self, path: &FieldPath) -> Vec<&'a T> {
-        let is_absolute = path.keys.split('.').next().is_some_and(|key| ROOT_KEYS.contains(&key));
-        let mut found = vec![if is_absolute { self.root } else { self.entry }];
+        let mut found = vec![if path.is_absolute() { self.root } else { self.entry }];
         for key in path.keys.split('.') {
             let children = found
                 .into_iter()
@@ -48,11 +46,7 @@ impl<'a, T: ObjectTree> RowFields<'a, T> {
                 .filter(|child| child.is_set())
                 .collect();
         }
-        found.retain(|node| {
-            path.value
-                .as_ref()
-                .is_none_or(|value| node.literal().eq_ignore_ascii_case(value))
-        });
+        found.retain(|node| path.accepts(&node.literal()));
         found
     }
 

@@ -179,7 +179,7 @@ impl PodProfile {
         let of_volumes = self
             .volumes
             .iter()
-            .filter(|it| it.is_common())
+            .filter(|it| it.is_common() && !it.is_unlocated_share())
             .filter_map(|it| match it.worst_scope() {
                 _ if it.access != VolumeAccess::Shared => Some(PodDomain::Node),
                 VolumeScope::Node => Some(PodDomain::Node),
@@ -203,6 +203,11 @@ impl PodProfile {
         };
         let doubted = beside.chain(unseen).filter(|_| !self.is_exclusive(PodDomain::Zone));
         of_volumes.chain(doubted.map(|domain| domain.max(floor))).min()
+    }
+
+    /// Whether all pods may depend on one node or zone, because they run there or mount a volume that lies there.
+    pub(crate) fn may_fail_together(&self) -> bool {
+        self.common_domain().is_some() || self.volumes.iter().any(PodVolume::is_unlocated_share)
     }
 
     /// Whether no two pods share such a domain.

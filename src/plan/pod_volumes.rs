@@ -84,6 +84,14 @@ impl PodVolume {
         })
     }
 
+    /// Whether pods in all zones mount it, although its server may lie in any one zone, as with NFS.
+    pub(crate) fn is_unlocated_share(&self) -> bool {
+        self.is_common()
+            && self.access == VolumeAccess::Shared
+            && self.claim.scope.is_none()
+            && self.claim.zone.is_none()
+    }
+
     /// Whether all pods may lose it with this zone, even those that run in another.
     pub(crate) fn ties_pods_to(&self, zone: &str) -> bool {
         let may_lie_there = self

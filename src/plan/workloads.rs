@@ -183,7 +183,7 @@ fn service_workload<'a>(
     let profile = PodProfile::new(blueprint, service, region);
     let spread = &service.spec.spread;
     let is_even = |domain, mode| {
-        profile.common_domain().is_none()
+        !profile.may_fail_together()
             && (profile.is_exclusive(domain) || (mode == SpreadMode::Hard && profile.skew(domain) == 1))
     };
     let is_daemon = profile.kind == WorkloadKind::DaemonSet;

@@ -3,33 +3,39 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use serde_json::Value;
+
 use super::{SourceError, read_regular_file};
 use crate::document::{Source, plain, text, yaml};
+use crate::kubernetes::tree::ObjectTree;
+
+/// The text and the fields of a directory's Kustomization. The fields of a link or an unreadable file are null.
+pub(super) fn read_kustomization(directory: &Path) -> Option<(String, Value)> {
+    let files = ["kustomization.yaml", "kustomization.yml", "Kustomization"].map(|name| directory.join(name));
+    let file = files.iter().find(|file| file.is_file())?;
+    let text = read_regular_file(file).ok().and_then(|bytes| text::decode(bytes).ok());
+    let text = text.unwrap_or_default();
+    let (documents, _) = yaml::parse_foreign(&Source::new(String::new(), text.clone()), 0);
+    Some((text, documents.first().map(plain::json).unwrap_or_default()))
+}
+
+/// Whether a Kustomization takes its resources as they are.
+pub(super) fn only_lists(fields: &Value) -> bool {
+    let is_neutral = |(key, _)| ["apiVersion", "kind", "metadata", "resources"].contains(&key);
+    fields.is_object() && fields.entries().all(is_neutral)
+}
 
 /// Whether a directory has a Kustomization that does more than list the files beside it.
 pub(super) fn changes_files(directory: &Path) -> bool {
-    let names = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
-    let Some(bytes) = names
-        .iter()
-        .find_map(|name| read_regular_file(&directory.join(name)).ok())
-    else {
+    let Some((_, fields @ Value::Object(_))) = read_kustomization(directory) else {
         return false;
     };
-    let Ok(text) = text::decode(bytes) else { return false };
-    let (documents, _) = yaml::parse_foreign(&Source::new(String::new(), text), 0);
-    let Some(serde_json::Value::Object(fields)) = documents.first().map(plain::json) else {
-        return false;
-    };
-    let is_beside = |name: &serde_json::Value| {
+    let is_beside = |name: &Value| {
         name.as_str()
             .map(|name| name.trim_start_matches("./"))
             .is_some_and(|name| !name.contains('/') && directory.join(name).is_file())
     };
-    fields.iter().any(|(key, value)| match key.as_str() {
-        "apiVersion" | "kind" | "metadata" => false,
-        "resources" => !value.as_array().into_iter().flatten().all(is_beside),
-        _ => true,
-    })
+    !only_lists(&fields) || !fields["resources"].items().iter().all(is_beside)
 }
 
 /// The objects that the Kustomization makes.

@@ -65,6 +65,8 @@ pub(crate) struct FaultCase {
     pub fault: String,
     /// Whether it is a second failure, before the first one is repaired. Targets do not cover these.
     pub is_second: bool,
+    /// Whether only backups decide the result, whatever replicas there are.
+    pub rests_on_backups: bool,
     /// By item, such as `postgres.main`.
     pub effects: BTreeMap<String, Effect>,
     /// The effects on items that count only through their callers, and get no row.
@@ -81,6 +83,7 @@ impl FaultCase {
             subject: None,
             fault: fault.into(),
             is_second: false,
+            rests_on_backups: false,
             effects,
             outside,
             region: None,

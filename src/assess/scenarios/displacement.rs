@@ -120,12 +120,13 @@ pub(super) fn name_holder(volumes: &mut VolumeRecovery, clause: &str) {
 
 /// Adds the assumptions, and the volumes that may lie in a lost zone wherever the pods run.
 pub(super) fn add_caveats(pods: &DisplacedPart<'_>, site: PodSite<'_>, all: u64, effect: Effect) -> Effect {
-    let is_placed = site.profile.places.is_some() && !site.lost_zones.is_empty();
+    let is_placed = site.profile.places.is_some();
     let unplaced = site
         .profile
         .volumes
         .iter()
-        .filter(|volume| is_placed && volume.claim.scope.is_none());
+        .filter(|_| !site.lost_zones.is_empty())
+        .filter(|volume| is_placed && volume.claim.scope.is_none() || volume.is_unlocated_share());
     let doubts: Vec<_> = unplaced
         .map(|volume| volume_requirement(volume, VolumeFault::Zone))
         .collect();

@@ -1,7 +1,8 @@
 //! Replaces the effects on a cluster whose data is still on the source of its migration.
 
 use super::case::Effect;
-use crate::assess::derivation::{Derivation, Term};
+use super::unknown_settings::UnknownEffect;
+use crate::assess::derivation::Term;
 use crate::assess::migrations::PendingMigration;
 use crate::assess::requirement::RecoveryResource::Dependency;
 use crate::assess::time::Time;
@@ -9,8 +10,7 @@ use crate::path;
 
 pub(super) struct EmptyCluster {
     pub migration: PendingMigration,
-    unknown_outage: Effect,
-    unknown_outage_and_loss: Effect,
+    unknown: UnknownEffect,
 }
 
 impl EmptyCluster {
@@ -24,11 +24,9 @@ impl EmptyCluster {
             format!("migrate the data with `{command}`, or describe the source under `stores`"),
         );
         let step = Term::new("source", "the source recovers", Time::default(), "`migrateFrom`");
-        let unknown = Derivation::from(step.requiring([need]));
         Self {
             migration,
-            unknown_outage: Effect::new(unknown.clone()),
-            unknown_outage_and_loss: Effect::new(unknown.clone()).with_loss(unknown),
+            unknown: UnknownEffect::new(step, need),
         }
     }
 
@@ -37,12 +35,9 @@ impl EmptyCluster {
     /// A source that the blueprint describes has effects of its own, which reach the clients through the call graph.
     /// Any other source may suffer each fault that the cluster can, with an unknown result.
     pub(super) fn replace_effect(&self, derived: &Effect) -> Option<&Effect> {
-        if self.migration.source.is_some() {
-            None
-        } else if derived.loss.is_some() {
-            Some(&self.unknown_outage_and_loss)
-        } else {
-            Some(&self.unknown_outage)
-        }
+        self.migration
+            .source
+            .is_none()
+            .then(|| self.unknown.in_place_of(derived))
     }
 }

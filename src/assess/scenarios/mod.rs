@@ -35,12 +35,14 @@ mod relocation;
 mod rescheduling;
 mod reserve;
 mod restores;
+mod separation;
 mod service;
 mod site;
 mod storage;
 mod switch;
 mod system;
 mod takeover;
+mod unknown_settings;
 mod upkeep;
 mod worst_case;
 
@@ -50,6 +52,7 @@ pub(crate) use propagation::{Impact, propagate_impacts, transitive_callers};
 pub(crate) use region::region_case;
 pub(crate) use reserve::all_regions_case;
 pub(crate) use restores::damage_case;
+pub(crate) use separation::separating_field;
 pub(crate) use system::{EVERY_REGION, PlanSource, RegionRecovery, StepWork, System};
 
 use crate::assess::state::{Load, Loss};
@@ -81,14 +84,21 @@ const fn failure(
     }
 }
 
+fn resting_on_backups(groups: impl IntoIterator<Item = Vec<FaultCase>>) -> Vec<FaultCase> {
+    let mut cases = Vec::from_iter(groups.into_iter().flatten());
+    for case in &mut cases {
+        case.rests_on_backups = true;
+    }
+    cases
+}
+
 fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
-    [
+    resting_on_backups([
         restores::corruption_cases(system),
         storage::corruption_cases(system),
         claims::corruption_cases(system),
         declared::corruption_cases(system),
-    ]
-    .concat()
+    ])
 }
 
 fn crash_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -100,11 +110,10 @@ fn hang_cases(system: &System<'_>) -> Vec<FaultCase> {
 }
 
 fn backup_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
-    [
+    resting_on_backups([
         destinations::destination_loss_cases(system),
         declared::backup_loss_cases(system),
-    ]
-    .concat()
+    ])
 }
 
 fn node_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
@@ -195,7 +204,7 @@ const ACCOUNT_LOSS: FailureScenario = FailureScenario {
     id: ScenarioKey::AccountLoss.name(),
     title: "account loss",
     targets: ScenarioKey::AccountLoss,
-    cases: account::account_loss_cases,
+    cases: |system| resting_on_backups([account::account_loss_cases(system)]),
 };
 pub(crate) const DEPENDENCY_LOSS: FailureScenario = failure(
     "dependency-loss",
@@ -218,7 +227,7 @@ pub(crate) const NETWORK_PARTITION: FailureScenario = failure(
 );
 const FULL_DISK: FailureScenario = failure("full-disk", "full disk", Scenario::DiskFault, upkeep::full_disk);
 const SLOW_DISK: FailureScenario = failure("slow-disk", "slow disk", Scenario::DiskFault, upkeep::slow_disk);
-const OVERLOAD: FailureScenario = failure("overload", "overload", Scenario::Overload, overload_cases);
+pub(crate) const OVERLOAD: FailureScenario = failure("overload", "overload", Scenario::Overload, overload_cases);
 const CERTIFICATE_EXPIRY: FailureScenario = failure(
     "certificate-expiry",
     "expired certificate",

@@ -166,10 +166,9 @@ fn max_lost_by_node_spread(service: &Service, site: PodSite<'_>, pods: u64, lost
 /// Whether each of several pods has data of its own, so that the program decides what the loss of one means.
 pub(super) fn has_members(profile: &PodProfile, pods: u64) -> bool {
     pods > 1
-        && profile
-            .volumes
-            .iter()
-            .any(|volume| volume.origin == VolumeOrigin::Template && !volume.claim.scratch)
+        && profile.volumes.iter().any(|volume| {
+            matches!(volume.origin, VolumeOrigin::Template | VolumeOrigin::Ephemeral) && !volume.claim.scratch
+        })
 }
 
 /// Whether a declared store says what the loss of one of these pods means.

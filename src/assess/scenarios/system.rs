@@ -7,6 +7,7 @@ use std::sync::OnceLock;
 use super::case::{Effect, FaultCase};
 use super::empty_cluster::EmptyCluster;
 use super::switch::{SwitchOutage, switch_outages};
+use super::unknown_settings::{UnknownEffect, unknown_effects};
 use crate::assess::callers::CallGraph;
 use crate::assess::constants::{Constant, REPAIR};
 use crate::assess::derivation::{Derivation, Term};
@@ -79,6 +80,7 @@ pub(crate) struct System<'a> {
     pub recovery: &'a (dyn Fn(&str) -> RegionRecovery + Sync),
     callers: BTreeMap<String, Vec<(&'a Service, &'a Need)>>,
     empty_clusters: BTreeMap<String, EmptyCluster>,
+    unknown_effects: BTreeMap<String, UnknownEffect>,
     /// The effect of each switch on the services that rely on it, by reference.
     pub switches: BTreeMap<String, SwitchOutage>,
     call_graph: OnceLock<CallGraph>,
@@ -159,6 +161,7 @@ impl<'a> System<'a> {
             recovery,
             callers,
             empty_clusters,
+            unknown_effects: unknown_effects(blueprint),
             switches: switch_outages(blueprint),
             call_graph: OnceLock::new(),
             placed: OnceLock::new(),
@@ -210,10 +213,13 @@ impl<'a> System<'a> {
         self.empty_clusters.get(item).map(|cluster| &cluster.migration)
     }
 
-    /// The direct effects of a fault, by item. Every result is made from these, so none counts on an empty cluster.
+    /// The direct effects of a fault, by item. Every result is made from these, so none counts on an empty cluster
+    /// or on an unknown setting.
     pub(super) fn counted_effects<'c>(&'c self, case: &'c FaultCase) -> Vec<(&'c String, &'c Effect)> {
         let mut effects = Vec::new();
         for (item, derived) in &case.effects {
+            let unknown = self.unknown_effects.get(item).filter(|_| !case.rests_on_backups);
+            let derived = unknown.map_or(derived, |unknown| unknown.in_place_of(derived));
             match self.empty_clusters.get(item) {
                 Some(cluster) => effects.extend(cluster.replace_effect(derived).map(|effect| (item, effect))),
                 None => effects.push((item, derived)),

@@ -306,7 +306,7 @@ fn survivors_source(workload: &ScheduledWorkload<'_>) -> &'static str {
 
     match workload.zones {
         Zones::Even => "a hard topology spread constraint on zones (X-K8-12)",
-        Zones::Any if profile.subset.is_some() || profile.common_domain().is_some() => {
+        Zones::Any if profile.subset.is_some() || profile.may_fail_together() => {
             "its selectors and volumes decide where the pods run (X-K8-15)"
         }
         Zones::Any if workload.component.id.kind == Kind::Member => "no rule requires different zones (X-K8-12)",

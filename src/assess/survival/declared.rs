@@ -9,7 +9,7 @@ use crate::assess::requirement::RecoveryResource::{Backup, Standby};
 use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::Blueprint;
-use crate::blueprint::declared_stores::{DeclaredBackup, DeclaredStore, RunBy, StoreStandby};
+use crate::blueprint::declared_stores::{DeclaredBackup, DeclaredStore, RunBy, StoreStandby, UNREAD_BACKUP};
 use crate::blueprint::offer::BackupLocation;
 use crate::blueprint::units::Duration;
 use crate::blueprint::volume_claims::VolumeScope;
@@ -197,7 +197,14 @@ impl CopySearch<'_> {
         } else {
             Term::new("backup-age", "", Time::open_ended(Bound::Unknown), DECLARED)
         };
-        let age = age.with_description(format!("the backup `{name}` of {} lacks the latest writes", self.name));
+        let is_unread = name == UNREAD_BACKUP;
+        let source = if is_unread { "its backup" } else { name };
+        let subject = if is_unread {
+            format!("the backup of {}", self.name)
+        } else {
+            format!("the backup `{name}` of {}", self.name)
+        };
+        let age = age.with_description(format!("{subject} lacks the latest writes"));
         let work = if self.store.services.is_empty() {
             constant::PROVIDER_RESTORE
         } else {
@@ -205,15 +212,17 @@ impl CopySearch<'_> {
         };
         let work = self
             .constant_term(work)
-            .with_description(format!("the on-call engineer restores {} from {name}", self.name));
-        let subject = format!("the backup `{name}` of {}", self.name);
+            .with_description(format!("the on-call engineer restores {} from {source}", self.name));
         let mut need = self.backup_requirement(&subject, &at, backup);
-        if !need.is_unmet() && !backup.point_in_time && backup.max_age.or(backup.restore_time).is_none() {
-            need = Backup.unknown(
-                &at.key("maxAge"),
-                format!("{subject} may be empty"),
-                format!("set `{at}.maxAge`"),
-            );
+        // Whether it is a backup at all comes before any doubt about its place.
+        let is_unproven = !backup.point_in_time && backup.max_age.or(backup.restore_time).is_none();
+        if is_unproven && need.status != RequirementStatus::Lost {
+            let reason = if is_unread {
+                format!("it is unknown whether {} has a backup", self.name)
+            } else {
+                format!("it is unknown whether `{name}` saves the data of {}", self.name)
+            };
+            need = Backup.unknown(&at.key("maxAge"), reason, format!("set `{at}.maxAge`"));
         }
         StoreCopy {
             name: name.to_owned(),

@@ -171,9 +171,14 @@ impl<'a> PodSite<'a> {
             DomainRuleKind::Spread { .. } => return None,
         };
         let reason = format!("`{at}` limits the pods per {place} to {each}");
+        // A spare node has none of the pods, so it takes a new one under an anti-affinity and under a spread alike.
+        let fits_spare_node = matches!(
+            rule.kind,
+            DomainRuleKind::Exclusive | DomainRuleKind::Spread { min_domains: 1, .. }
+        );
         let need = if domains.is_some() {
             Placement.lost(at, format!("{reason}, which allows {} in total", least * each), fix)
-        } else if self.profile.has_unseen_cluster && matches!(rule.kind, DomainRuleKind::Exclusive) {
+        } else if self.profile.has_unseen_cluster && fits_spare_node {
             Placement.assumed(
                 &path!["regions", &self.region.name, "nodes"],
                 "a spare node is available for pods that must not share a node",

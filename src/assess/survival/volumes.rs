@@ -92,7 +92,7 @@ pub(crate) fn volume_backup_requirement(volume: &PodVolume, fault: VolumeFault<'
     Some(match fault {
         _ if backup.max_age.is_none() => Backup.unknown(
             &at.key("maxAge"),
-            format!("{subject} may be empty"),
+            format!("it is unknown whether the PVC `{}` has a usable backup", volume.name),
             format!("set `{at}.maxAge`"),
         ),
         VolumeFault::Node | VolumeFault::Zone | VolumeFault::Regions(_) | VolumeFault::Account

@@ -44,10 +44,8 @@ pub(super) fn import_sources(selection: &SourceSelection<'_>, output: &mut Conso
         ..RunningSources::default()
     };
     let mut namespace = selection.namespace.map(str::to_owned);
-    selection
-        .paths
-        .iter()
-        .try_for_each(|path| sources.read(path))
+    sources
+        .read_all(selection.paths)
         .map_err(|problem| to_failure(&problem))?;
     refuse_overwrite(selection.output, sources.texts.iter().map(|it| (&*it.name, &*it.text)))?;
     if let Some((context, options)) = selection.live {

@@ -60,7 +60,7 @@ impl DeadEnd {
 pub(super) struct HostDirectory<'a> {
     pub objects: &'a NamespaceObjects<'a>,
     pub parties: &'a Parties<'a>,
-    /// The stores of unknown kinds, by the name of their object.
+    /// The stores of unknown kinds, by the name of their object or release.
     stems: BTreeMap<&'a str, Vec<PartyId>>,
     /// By the name or IP address of a Service, and by the endpoint of a store.
     callees: BTreeMap<String, Vec<PartyId>>,
@@ -90,11 +90,9 @@ impl<'a> HostDirectory<'a> {
             workloads: BTreeMap::new(),
         };
         for (id, party) in parties.all.iter().enumerate().filter(|(_, party)| !party.is_job()) {
-            own.stems.extend(
-                party
-                    .store
-                    .and_then(|store| Some((store.host_stem.as_deref()?, vec![id]))),
-            );
+            for stem in party.store.iter().flat_map(|store| &store.host_stems) {
+                own.stems.insert(stem, vec![id]);
+            }
             if let Some(workload) = party.workload {
                 own.workloads.entry(&workload.name).or_default().push(id);
             }
@@ -237,7 +235,10 @@ impl<'a> HostDirectory<'a> {
             .take(2)
             .filter_map(|label| self.objects.cluster.scope.find(label));
         named.chain([0]).find_map(|at| {
-            let behind = cluster[at].look_up(host).filter(|behind| !behind.is_empty())?;
+            let behind = cluster[at]
+                .look_up(host)
+                .filter(|behind| !behind.is_empty())
+                .or_else(|| cluster[at].find_by_qualified_stem(host))?;
             Some(
                 behind
                     .iter()
@@ -254,6 +255,14 @@ impl<'a> HostDirectory<'a> {
             .rmatch_indices('-')
             .flat_map(|(at, _)| [&service[..at], &service[at + 1..]]);
         [service].into_iter().chain(parts).find_map(|stem| self.stems.get(stem))
+    }
+
+    /// The unknown store behind a host that names this namespace.
+    fn find_by_qualified_stem(&self, host: &str) -> Option<&Vec<PartyId>> {
+        let qualified = host.split_once(".svc").map_or(host, |(qualified, _)| qualified);
+        let (service, namespace) = qualified.rsplit_once('.')?;
+        self.find_by_stem(service)
+            .filter(|_| namespace == self.objects.namespace)
     }
 
     pub(super) fn leads_to_store(&self, mention: &HostMention, end: DeadEnd) -> bool {

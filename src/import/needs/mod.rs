@@ -1,5 +1,6 @@
 //! Finds who calls whom, with the evidence, and lists the references that cannot be followed.
 
+mod addresses;
 mod directory;
 mod evidence;
 mod parties;
@@ -18,8 +19,10 @@ use super::rest::{JsonFields, insert_nonempty};
 use super::stores::unseen::UnseenStores;
 use crate::blueprint::ItemRef;
 use crate::knowledge::engines::KnownEngine;
+use crate::knowledge::placeholders::has_placeholder;
 use crate::path;
 use crate::scan::stores::servers::ServerPod;
+use addresses::{is_reader_host, qualify_host, store_identity};
 use directory::HostDirectory;
 use evidence::{CallEvidence, FoundCalls, UnseenCall};
 use parties::{Parties, Party, PartyId};
@@ -201,20 +204,20 @@ fn write_needs(
         stores.add_embedded(draft, service, origin);
     }
     found.unseen.retain(|_, _| !stores.answered.contains(service));
-    for (host, call) in std::mem::take(&mut found.unseen) {
+    // A store is named after its first host, which should be the writer's.
+    let mut unseen = Vec::from_iter(std::mem::take(&mut found.unseen));
+    unseen.sort_by_key(|(host, _)| is_reader_host(host));
+    for (host, call) in unseen {
         found.unread.remove(&host);
         let label = host
             .split('.')
             .next()
-            .filter(|label| !call.is_secret && label.starts_with(char::is_alphabetic));
+            .filter(|label| !call.is_secret && !has_placeholder(label) && label.starts_with(char::is_alphabetic));
         let wanted = label.map_or_else(|| format!("{service}-store"), str::to_owned);
-        let address = match host.split_once(".svc") {
-            Some((qualified, _)) => qualified.to_owned(),
-            None if host.contains('.') => host,
-            None => format!("{host}.{namespace}"),
-        };
+        let address = qualify_host(&host, namespace);
+        let identity = store_identity(&address);
         let origin = call.evidence.clone().into_origin(&draft.services[service]);
-        let name = stores.add_called(draft, address, &wanted, origin);
+        let name = stores.add_called(draft, address, identity, &wanted, origin);
         needs.push((ItemRef::Store(&name).to_string(), call.evidence));
     }
     let Some(workload) = draft.services.get_mut(service) else {
@@ -222,6 +225,9 @@ fn write_needs(
     };
     let mut written = JsonFields::new();
     for (reference, evidence) in needs {
+        if written.contains_key(&reference) {
+            continue;
+        }
         workload
             .notes
             .push(format!("It needs {reference} (evidence: {}).", evidence.describe()));

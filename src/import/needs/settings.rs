@@ -15,7 +15,7 @@ use super::secrets::{StoreSecrets, may_hold_address};
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::workload::ImportedWorkload;
 use crate::knowledge::hosts::find_hosts;
-use crate::knowledge::keys::{mentions_credential, selects_sqlite};
+use crate::knowledge::keys::{has_word, mentions_credential, selects_sqlite};
 
 /// Kubernetes puts this ConfigMap into every namespace, so sources that have it are a dump.
 const ROOT_CERTIFICATE: &str = "kube-root-ca.crt";
@@ -124,7 +124,9 @@ impl<'a> SettingsReader<'a> {
             embedded: selects_sqlite(name, text).then(|| evidence.clone()),
             ..FoundCalls::default()
         };
-        for mention in find_hosts(name, text) {
+        for mut mention in find_hosts(name, text) {
+            // The word after `server` in a file may be prose, but the whole value of `POSTGRES_SERVER` is a host.
+            mention.is_certain |= mention.engine.is_some() && mention.host == text && has_word(name, "server endpoint");
             if let Some(callees) = self.directory.find_remote(self.cluster, &mention.host) {
                 found
                     .remote

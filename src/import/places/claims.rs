@@ -10,6 +10,7 @@ use crate::blueprint::volume_claims::{VolumeAccess, VolumeClaim, VolumeScope};
 use crate::import::objects::{NamespaceObjects, str_or_empty};
 use crate::import::volume_copies::VolumeCopies;
 use crate::knowledge::catalog::rows::CopyDomain;
+use crate::knowledge::placeholders::has_placeholder;
 use crate::kubernetes::node_selection::{NodeLabel, NodeSelection};
 
 pub(super) const CLAIM: &str = "PersistentVolumeClaim";
@@ -35,7 +36,7 @@ fn volume_place(objects: &NamespaceObjects<'_>, volume: &Value) -> Option<(Volum
 }
 
 /// The name of a claim's storage class, or of the default one.
-fn class_name<'a>(objects: &NamespaceObjects<'a>, claim: &'a Value) -> &'a str {
+pub(in crate::import) fn class_name<'a>(objects: &NamespaceObjects<'a>, claim: &'a Value) -> &'a str {
     let is_default =
         |class: &Value| class["metadata"]["annotations"]["storageclass.kubernetes.io/is-default-class"] == "true";
     let default = || {
@@ -92,9 +93,11 @@ fn likely_scope(objects: &NamespaceObjects<'_>, claim: &Value, volume: &Value) -
     let words = parameters.into_iter().chain(drivers).map(str_or_empty);
     let mut words = class.is_null().then_some(name).into_iter().chain(words).chain([name]);
     let is_disk = volume.is_null() && VolumeAccess::from_claim_spec(spec) != Some(VolumeAccess::Shared);
+    // The class of a provisioner that was not read may be the default one.
+    let may_be_local = name.is_empty() && objects.cluster.has_unread_local_provisioner;
     words
         .find_map(VolumeScope::storage_hint)
-        .unwrap_or(is_disk.then_some(VolumeScope::Zone))
+        .unwrap_or((is_disk && !may_be_local).then_some(VolumeScope::Zone))
 }
 
 /// An entry of `claims` for a claim or a claim template.
@@ -113,7 +116,7 @@ pub(in crate::import) fn describe_claim(objects: &NamespaceObjects<'_>, claim: &
             entry.scope = Some(scope);
             entry.zone = zones.pop();
         }
-        None if claim.is_null() => {}
+        None if claim.is_null() || has_placeholder(class_name(objects, claim)) => {}
         None => match find_copies(objects, claim, objects.find("StorageClass", class_name(objects, claim))) {
             Some(VolumeCopies::Single) => entry.scope = Some(VolumeScope::Node),
             Some(VolumeCopies::Apart(CopyDomain::Node)) => entry.replicated = true,

@@ -20,8 +20,8 @@ use crate::blueprint::pod_place::PodPlace;
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeClaim, own_claim_name};
 use crate::kubernetes::node_selection::NodeSelection;
 use crate::path;
-pub(super) use claims::describe_claim;
 use claims::{CLAIM, describe_ordinals, merge_ordinals};
+pub(super) use claims::{class_name, describe_claim};
 pub(super) use nodes::implied_node;
 use pods::reported_ready;
 pub(super) use pods::{PodsByLabel, is_ready, pod_place};
@@ -29,6 +29,10 @@ pub(super) use zones::{
     add_assumed_zones, assumes_zones, cluster_region, cluster_zones, count_hosts_by_zone, is_place_name,
     lacks_zone_labels, seen_zones,
 };
+
+/// The sources seldom show where a file server is, so without the overlay a zone loss would become unknown.
+const SHARE_VOLUME: &str =
+    "use a ReadWriteMany volume that spans zones, and set its `scope: region` under `claims` in an overlay";
 
 type ClaimsByName = BTreeMap<String, VolumeClaim>;
 
@@ -67,7 +71,7 @@ pub(super) fn import_places(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
         let first_zone = places.iter().flatten().find_map(|place| place.zone.as_ref());
         add_mounted_claims(objects, workload, first_zone, &mut claims, &mut draft.origins);
         add_claim_templates(objects, service, workload, &mut templates, &mut draft.origins);
-        count_eligible_nodes(objects, &cluster.nodes, workload);
+        count_eligible_nodes(objects, &cluster.nodes, workload, places.is_some());
         if let Some(places) = places {
             cluster.has_pods |= places.iter().any(|place| place.node.is_some());
             workload.rest.insert("places".to_owned(), json!(places));
@@ -184,8 +188,13 @@ fn places_without_pods(objects: &NamespaceObjects<'_>, workload: &Value) -> Opti
         })
 }
 
-/// Counts the nodes that take a workload's new pods, unless every zone has several and all of them do.
-fn count_eligible_nodes(objects: &NamespaceObjects<'_>, nodes: &[ObservedNode], workload: &mut ImportedWorkload) {
+/// Counts the nodes that take a workload's new pods, where their number can decide a verdict.
+fn count_eligible_nodes(
+    objects: &NamespaceObjects<'_>,
+    nodes: &[ObservedNode],
+    workload: &mut ImportedWorkload,
+    is_placed: bool,
+) {
     let Some(selection) = workload.pod.as_object().map(NodeSelection::from_pod) else {
         return;
     };
@@ -199,7 +208,13 @@ fn count_eligible_nodes(objects: &NamespaceObjects<'_>, nodes: &[ObservedNode], 
     // A provider's store may add a zone without nodes to the region.
     let is_narrow = objects.cluster.has_terraform
         || zones.values().filter(|count| **count > 1).sum::<usize>() < objects.of_kind("Node").count();
-    if !zones.is_empty() && (picks || is_narrow) {
+    // Without pods the blueprint lists no nodes, but a hard spread over nodes needs to know whether one is spare.
+    let needs_spare = !is_placed
+        && workload
+            .fields
+            .get("spread")
+            .is_some_and(|spread| spread["node"] == "hard");
+    if !zones.is_empty() && (picks || is_narrow || needs_spare) {
         workload.rest.insert("eligibleNodes".to_owned(), json!(zones));
     } else if picks {
         let note = "It selects nodes that the sources do not show. Count them by zone in `adopted.eligibleNodes`.";
@@ -225,7 +240,7 @@ fn add_claim_origins(origins: &mut Origins, claim: &str, (kind, name): (&str, &s
     origins.add(path!["claims", claim, "scope"], origin("spec.storageClassName"));
     origins.add(
         path!["claims", claim, "accessMode"],
-        origin("spec.accessModes").advice("use a ReadWriteMany volume"),
+        origin("spec.accessModes").advice(SHARE_VOLUME),
     );
 }
 
@@ -269,10 +284,16 @@ fn add_claim_templates(
     }
 }
 
+fn is_dns_label(label: &str) -> bool {
+    let is_alphanumeric = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
+    label.starts_with(is_alphanumeric)
+        && label.ends_with(is_alphanumeric)
+        && label.chars().all(|c| c == '-' || is_alphanumeric(c))
+}
+
 fn push_claims(out: &mut CommentedYaml, mut claims: ClaimsByName) {
     // A name that was never filled in cannot be a key.
-    let is_word = |word: &str| !word.is_empty() && word.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit());
-    claims.retain(|name, _| name.len() <= 253 && name.split(['.', '-']).all(is_word));
+    claims.retain(|name, _| name.len() <= 253 && name.split('.').all(is_dns_label));
     if !claims.is_empty() {
         out.push_line("");
         out.push_comment(

@@ -7,7 +7,9 @@ use serde_json::Value;
 use super::conversion::{MAX_COUNT, StoreConversion, replication_mode, spread_rule};
 use super::operated::{count_ready, place_in_pinned_zone, set_volume};
 use super::pod_groups::LabelledItems;
-use crate::blueprint::declared_stores::{FailoverMode, HelperRole, ReplicationMode, StoreHelper, StoreSpread};
+use crate::blueprint::declared_stores::{
+    FailoverMode, HelperRole, MemberVolume, ReplicationMode, StoreHelper, StoreSpread,
+};
 use crate::blueprint::raw::Name;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::NamespaceObjects;
@@ -38,6 +40,7 @@ pub(super) fn import_listed(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
         if store.volume.is_some() {
             set_volume(&mut conversion, objects, &listed.classes, &members);
         }
+        apply_snapshots(&mut conversion, &listed);
         add_proxy(&mut conversion);
         if listed.classes.len() > 1 && listed.traits.replication.is_none() {
             conversion.assume("its groups of instances are counted together, whatever their roles");
@@ -46,7 +49,7 @@ pub(super) fn import_listed(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
             name: store.name.to_owned(),
             object: Some(store.name.to_owned()),
             hosts: listed.hosts.iter().cloned().collect(),
-
+            storage_classes: listed.classes.iter().map(|class| class.map(str::to_owned)).collect(),
             pod_labels,
             ..ImportedStore::default()
         };
@@ -117,6 +120,24 @@ fn apply_traits(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) 
         conversion
             .origins
             .push(("replication".to_owned(), origin.advice("give it 3 replicas")));
+    }
+}
+
+/// An in-memory store is treated like a plain Redis without an append-only file.
+fn apply_snapshots(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) {
+    let Some(has_snapshots) = listed.has_snapshots else {
+        return;
+    };
+    if listed.store.volume.is_none() {
+        conversion.spec.volume = Some(MemberVolume::Pod);
+        conversion.advise("volume", listed.row.claim.name(), "keep its snapshots on a PVC");
+    }
+
+    if has_snapshots {
+        conversion.assume("a crash may lose the writes since its last snapshot");
+    } else {
+        conversion.spec.cache = true;
+        conversion.assume("it is a cache and may start empty, since it saves nothing that outlives a pod");
     }
 }
 

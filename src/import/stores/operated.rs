@@ -70,6 +70,7 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
             object: Some(name.to_owned()),
             hosts: store.services.iter().map(|service| service.name.clone()).collect(),
             secrets: store.secrets.clone(),
+            storage_classes: vec![storage_class(store, object).map(str::to_owned)],
             pod_labels: labels
                 .filter_map(|(key, value)| Some(((*key).to_owned(), value.clone()?)))
                 .collect(),

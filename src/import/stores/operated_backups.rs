@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::conversion::{StoreConversion, whole_days};
 use super::object_store::locate_endpoint;
 use crate::blueprint::cron::schedule_gap;
-use crate::blueprint::declared_stores::DeclaredBackup;
+use crate::blueprint::declared_stores::{DeclaredBackup, UNREAD_BACKUP};
 use crate::blueprint::raw::Name;
 use crate::blueprint::units::Duration;
 use crate::import::draft::Draft;
@@ -112,7 +112,7 @@ pub(super) fn add_backups(
         let origin = own
             .origin("")
             .advice("add its StatefulSet to the sources: it shows whether there is an archive");
-        let path = insert_backup(own, "unread", DeclaredBackup::default(), origin.clone(), None);
+        let path = insert_backup(own, UNREAD_BACKUP, DeclaredBackup::default(), origin.clone(), None);
         own.origins.push((format!("{path}.maxAge"), origin));
     }
     for scheduled in &store.backups {

@@ -10,14 +10,19 @@ use crate::blueprint::raw::Name;
 use crate::blueprint::volume_claims::own_claim_name;
 use crate::import::controllers::PodControllers;
 use crate::import::draft::{Draft, ImportedStore};
+use crate::import::kinds::{is_listed_store, is_operated};
 use crate::import::naming::unique_name;
 use crate::import::objects::NamespaceObjects;
-use crate::import::origins::Origin;
-use crate::import::unknown_objects::{is_unknown_store, possible_subjects};
+use crate::import::origins::{Origin, helm_release};
+use crate::import::releases::UnrenderedRelease;
+use crate::import::unknown_objects::possible_subjects;
+use crate::import::unknown_stores::is_unknown_store;
 use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 
 const ADD_SOURCE: &str = "add the manifests or the Terraform state that define it";
+const ADD_ROW: &str = "add a row for its kind with `--catalog`";
+const ADD_CHART: &str = "let hagen render its chart with `--build --charts DIR`";
 
 /// Adds a store of which no field is known. `remedy` would let hagen read it.
 fn add_unknown(draft: &mut Draft<'_>, entry: ImportedStore, origin: Origin, remedy: &str) {
@@ -42,7 +47,18 @@ fn mounts_claim(object: &Value) -> bool {
     volumes.any(|volume| volume["persistentVolumeClaim"].is_object()) || object.at("spec.volumeClaimTemplates").is_set()
 }
 
-/// Adds the unknown objects that request storage, and the unread owners of pods with claims.
+/// Whether the sources also have the servers of a release, as the dump of a cluster does.
+fn has_output(objects: &NamespaceObjects<'_>, release: &UnrenderedRelease<'_>) -> bool {
+    let mut installed = objects
+        .all
+        .values()
+        .copied()
+        .filter(|object| helm_release(object) == Some(&release.name));
+    installed
+        .any(|it| matches!(it.text("kind"), "Deployment" | "StatefulSet") || is_operated(it) || is_listed_store(it))
+}
+
+/// Adds the unknown objects that keep data, and the unread owners of pods with claims.
 pub(in crate::import) fn import_unknown_kinds(
     objects: &NamespaceObjects<'_>,
     controllers: &PodControllers<'_>,
@@ -56,16 +72,18 @@ pub(in crate::import) fn import_unknown_kinds(
     let mut covered = BTreeSet::from_iter(owners.map(|owner| (owner.text("kind"), owner.text("name"))));
     let mut found = Vec::new();
     for object in objects.unknown.iter().filter(|object| is_unknown_store(object)) {
-        // One that names an existing claim works on the data of something else.
-        if possible_subjects(object)
-            .iter()
-            .all(|name| objects.find("PersistentVolumeClaim", name).is_null())
-        {
-            found.push((
-                object.text("kind"),
-                object.text("metadata.name"),
-                "add a row for its kind with `--catalog`",
-            ));
+        let releases = UnrenderedRelease::read_all(object);
+        let is_covered = if releases.is_empty() {
+            // An object that names an existing claim works on the data of something else.
+            possible_subjects(object)
+                .iter()
+                .any(|name| objects.find("PersistentVolumeClaim", name).is_set())
+        } else {
+            releases.iter().any(|release| has_output(objects, release))
+        };
+        if !is_covered {
+            let remedy = if releases.is_empty() { ADD_ROW } else { ADD_CHART };
+            found.push((object.text("kind"), object.text("metadata.name"), remedy));
         }
     }
     for orphan in &controllers.orphans {
@@ -80,9 +98,11 @@ pub(in crate::import) fn import_unknown_kinds(
         .into_iter()
         .filter(|(kind, name, _)| covered.insert((*kind, *name)))
     {
+        let releases = UnrenderedRelease::read_all(objects.find(kind, name));
+        let stems = releases.iter().map(UnrenderedRelease::host_stem).chain([name]);
         let entry = ImportedStore {
             name: draft.store_name(name),
-            host_stem: Some(name.to_owned()),
+            host_stems: stems.map(str::to_owned).collect(),
             ..ImportedStore::default()
         };
         add_unknown(draft, entry, Origin::new(kind, name, ""), remedy);
@@ -93,7 +113,7 @@ pub(in crate::import) fn import_unknown_kinds(
 pub(in crate::import) struct UnseenStores<'a> {
     /// The names of all stores.
     taken: BTreeSet<String>,
-    /// By host, which may come from a Secret.
+    /// By the identity of their host, which may come from a Secret.
     names: BTreeMap<String, String>,
     /// The services whose dependencies an overlay states in full.
     pub answered: &'a BTreeSet<String>,
@@ -114,15 +134,16 @@ impl<'a> UnseenStores<'a> {
         name
     }
 
-    /// Returns the name of the store at a host. Its first caller adds it.
+    /// Returns the name of the store at a host. All hosts of a store have one `identity`, and the first adds it.
     pub(in crate::import) fn add_called(
         &mut self,
         draft: &mut Draft<'_>,
         host: String,
+        identity: String,
         wanted: &str,
         origin: Origin,
     ) -> String {
-        if let Some(name) = self.names.get(&host) {
+        if let Some(name) = self.names.get(&identity) {
             return name.clone();
         }
         let name = self.take_name(wanted);
@@ -131,14 +152,14 @@ impl<'a> UnseenStores<'a> {
             draft,
             ImportedStore {
                 name: name.clone(),
-                called_host: Some(host.clone()),
+                called_host: Some(host),
                 notes,
                 ..ImportedStore::default()
             },
             origin,
             ADD_SOURCE,
         );
-        self.names.insert(host, name.clone());
+        self.names.insert(identity, name.clone());
         name
     }
 

@@ -5,16 +5,18 @@ use crate::scan::stores::model::{DataStore, ManagedService, StoreRunner};
 /// A field of an entry of `stores`, the vendor's field that sets it, and the advice.
 pub(super) type VendorField = (&'static str, &'static str, &'static str);
 
-const APART: &str = "add a required podAntiAffinity on topology.kubernetes.io/zone";
+/// A single instance loses no writes in a crash, but a failover to an asynchronous standby can.
+const THREE_INSTANCES: &str = "run 3 instances, in different zones, with a synchronous standby";
+const APART: &str = "add a required podAntiAffinity on topology.kubernetes.io/zone, with one pod per zone";
 const CLASS: &str = "use a storage class whose volumes outlive a node, or add replicas in other zones";
 const CLAIM: &str = "keep the data on a PVC whose volume outlives a node";
 
 const CLOUDNATIVE_PG: &[VendorField] = &[
-    ("members", "spec.instances", "run 3 instances, in different zones"),
+    ("members", "spec.instances", THREE_INSTANCES),
     (
         "spread",
         "spec.affinity",
-        "set topologyKey: topology.kubernetes.io/zone and podAntiAffinityType: required",
+        "set topologyKey: topology.kubernetes.io/zone and podAntiAffinityType: required, with one instance per zone",
     ),
     ("volume", "spec.storage.storageClass", CLASS),
     (
@@ -29,11 +31,7 @@ const CLOUDNATIVE_PG: &[VendorField] = &[
     ),
 ];
 const ZALANDO: &[VendorField] = &[
-    (
-        "members",
-        "spec.numberOfInstances",
-        "run 3 instances, in different zones",
-    ),
+    ("members", "spec.numberOfInstances", THREE_INSTANCES),
     (
         "spread",
         "",
@@ -57,11 +55,7 @@ const ZALANDO: &[VendorField] = &[
     ),
 ];
 const CRUNCHY: &[VendorField] = &[
-    (
-        "members",
-        "spec.instances[0].replicas",
-        "run 3 replicas, in different zones",
-    ),
+    ("members", "spec.instances[0].replicas", THREE_INSTANCES),
     ("spread", "spec.instances[0].affinity", APART),
     (
         "volume",

@@ -18,6 +18,12 @@ operators:
       members: [spec.haproxy.size, spec.proxysql.size]
       requiredApart: [spec.haproxy.affinity.antiAffinityTopologyKey, spec.proxysql.affinity.antiAffinityTopologyKey]
       nodeSelector: [spec.haproxy.nodeSelector, spec.proxysql.nodeSelector]
+      affinity: [spec.haproxy.affinity.advanced, spec.proxysql.affinity.advanced]
+      spread: [spec.haproxy.topologySpreadConstraints, spec.proxysql.topologySpreadConstraints]
+      labels:
+        - {app.kubernetes.io/instance: "{name}", app.kubernetes.io/component: haproxy}
+        - {app.kubernetes.io/instance: "{name}", app.kubernetes.io/component: proxysql}
+      podLabels: [spec.haproxy.labels, spec.proxysql.labels]
     labels: {app.kubernetes.io/instance: "{name}", app.kubernetes.io/component: pxc}
     podLabels: spec.pxc.labels
     hosts: ["{name}-pxc", "{name}-haproxy", "{name}-haproxy-replicas", "{name}-proxysql"]
@@ -25,7 +31,12 @@ operators:
     source: percona/percona-server-mongodb-operator@b15af5003
     store: {engine: mongodb, replication: async, failover: automatic, majority: true}
     # Further voters change the majority.
-    modes: [{when: [spec.replsets.arbiter.enabled, spec.replsets.externalNodes.host], store: {engine: mongodb}}]
+    modes:
+      - when:
+          - spec.replsets.arbiter.enabled
+          - spec.replsets.hidden.enabled
+          - spec.replsets.externalNodes.host
+        store: {engine: mongodb}
     each: spec.replsets
     extra: {when: spec.sharding.enabled, each: spec.sharding.configsvrReplSet}
     members: size
@@ -43,6 +54,10 @@ operators:
       members: spec.sharding.mongos.size
       requiredApart: spec.sharding.mongos.affinity.antiAffinityTopologyKey
       nodeSelector: spec.sharding.mongos.nodeSelector
+      affinity: spec.sharding.mongos.affinity.advanced
+      spread: spec.sharding.mongos.topologySpreadConstraints
+      labels: [{app.kubernetes.io/instance: "{name}", app.kubernetes.io/component: mongos}]
+      podLabels: spec.sharding.mongos.labels
     labels: {app.kubernetes.io/instance: "{name}", app.kubernetes.io/component: mongod}
     hosts: ["{name}-{entry}", "{name}-mongos"]
   mongodbcommunity.mongodb.com/MongoDBCommunity:
@@ -72,6 +87,7 @@ operators:
     claim: [spec.storage, spec.storage.volumeClaimTemplate]
     ephemeral: spec.storage.ephemeral
     requiredApart: spec.affinity.antiAffinityEnabled
+    apartReplacedBy: spec.affinity.podAntiAffinity
     affinity: spec.affinity
     spread: spec.topologySpreadConstraints
     nodeSelector: spec.nodeSelector
@@ -79,6 +95,40 @@ operators:
     labels: {app.kubernetes.io/instance: "{name}", app.kubernetes.io/name: mariadb}
     podLabels: [spec.podMetadata.labels, spec.inheritMetadata.labels]
     hosts: ["{name}", "{name}-internal", "{name}-primary", "{name}-secondary"]
+  mysql.oracle.com/InnoDBCluster:
+    source: mysql/mysql-operator@aec777a
+    store: {engine: mysql, replication: sync, failover: automatic, majority: true}
+    members: spec.instances
+    ready: status.cluster.onlineInstances
+    claim: spec.datadirVolumeClaimTemplate
+    affinity: spec.podSpec.affinity
+    spread: spec.podSpec.topologySpreadConstraints
+    nodeSelector: spec.podSpec.nodeSelector
+    defaults: {members: 1, proxies: 1, claim: true}
+    proxy:
+      members: spec.router.instances
+      affinity: spec.router.podSpec.affinity
+      spread: spec.router.podSpec.topologySpreadConstraints
+      nodeSelector: spec.router.podSpec.nodeSelector
+      labels: [{mysql.oracle.com/cluster: "{name}", component: mysqlrouter, tier: mysql}]
+      podLabels: spec.router.podLabels
+    # Read replicas have another instance type, and do not vote.
+    labels: {mysql.oracle.com/cluster: "{name}", mysql.oracle.com/instance-type: group-member, component: mysqld, tier: mysql}
+    podLabels: spec.podLabels
+    hosts: ["{name}", "{name}-instances"]
+  dragonflydb.io/Dragonfly:
+    source: dragonflydb/dragonfly-operator@b28637d
+    store: {engine: dragonfly, replication: async, failover: automatic, majority: false}
+    members: spec.replicas
+    snapshots: [spec.snapshot.*, spec.args=--dir*]
+    claim: [spec.snapshot.persistentVolumeClaimSpec, spec.snapshot.existingPersistentVolumeClaimName]
+    affinity: spec.affinity
+    spread: spec.topologySpreadConstraints
+    nodeSelector: spec.nodeSelector
+    labels: {app: "{name}", app.kubernetes.io/name: dragonfly, app.kubernetes.io/part-of: dragonfly}
+    podLabels: [spec.labels, spec.podMetadata.labels]
+    hosts: ["{name}"]
+    service: spec.serviceSpec.name
   # The clients of the next three choose the copies of each index, queue or topic, so no row states a replication.
   elasticsearch.k8s.elastic.co/Elasticsearch:
     source: elastic/cloud-on-k8s@7b93383d8
@@ -135,7 +185,11 @@ backups:
     copiesFiles: [spec.*.copyMethod=Direct, spec.*.copyMethod=None]
     schedule: spec.trigger.schedule
     paused: spec.paused
+    doubts:
+      - when: spec.trigger.manual
+        advice: remove the manual trigger, because VolSync ignores any schedule while it is set
     retention: spec.*.retain
+    defaultRetention: {when: spec.restic, unless: spec.restic.retain.*, keeps: 1}
     lastGood: status.lastSyncTime
     failed: status.latestMoverStatus.result=Failed
   k8up.io/Schedule:
@@ -145,6 +199,7 @@ backups:
     copiesFiles: spec.backup
     schedule: spec.backup.schedule
     retention: spec.prune.retention
+    defaultRetention: {when: spec.prune, unless: spec.prune.retention.keepDaily, keeps: {daily: 14}}
     bucket: [spec.backend.*.bucket, spec.backend.azure.container, spec.backup.backend.*.bucket]
     endpoint: [spec.backup.backend.s3.endpoint, spec.backend.s3.endpoint]
     runs: {kind: k8up.io/Backup, condition: Completed, reason: Succeeded}
@@ -159,7 +214,14 @@ backups:
     schedule: spec.schedule
     paused: spec.disabled
     retention: [spec.retention.expires, spec.retention.maxCount]
-    lastGood: status.lastSnapshotTime
+    # `status.lastSnapshotTime` only says when the VolumeSnapshots were requested.
+    runs:
+      kind: snapshot.storage.k8s.io/VolumeSnapshot
+      expected: status.*
+      label: snapscheduler.backube/schedule
+      claim: spec.source.persistentVolumeClaimName
+      succeeded: status.readyToUse
+      failed: status.error
   pxc.percona.com/PerconaXtraDBCluster:
     source: percona/percona-xtradb-cluster-operator@b3b0b10a7
     each: spec.backup.schedule
@@ -170,7 +232,23 @@ backups:
     bucket: [s3.bucket, azure.container]
     endpoint: s3.endpointUrl
     region: s3.region
-    log: {enabled: spec.backup.pitr.enabled, interval: spec.backup.pitr.timeBetweenUploads, unit: 1s, default: 60}
+    log:
+      enabled: spec.backup.pitr.enabled
+      storage: spec.backup.pitr.storageName
+      interval: spec.backup.pitr.timeBetweenUploads
+      unit: 1s
+      default: 60
+    runs:
+      kind: pxc.percona.com/PerconaXtraDBClusterBackup
+      owner: spec.pxcCluster
+      storage: spec.storageName
+      succeeded: status.state=Succeeded
+      failed: status.state=Failed
+      logCondition: PITRReady
+  pxc.percona.com/PerconaXtraDBClusterBackup:
+    source: percona/percona-xtradb-cluster-operator@b3b0b10a7
+    store: spec.pxcCluster
+    succeeded: status.state=Succeeded
   psmdb.percona.com/PerconaServerMongoDB:
     source: percona/percona-server-mongodb-operator@b15af5003
     each: spec.backup.tasks
@@ -183,13 +261,71 @@ backups:
     bucket: ["*.bucket", azure.container]
     endpoint: [s3.endpointUrl, minio.endpointUrl]
     region: s3.region
-    log: {enabled: spec.backup.pitr.enabled, interval: spec.backup.pitr.oplogSpanMin, unit: 1m, default: 10}
+    log: {enabled: spec.backup.pitr.enabled, main: main, interval: spec.backup.pitr.oplogSpanMin, unit: 1m, default: 10}
+    runs:
+      kind: psmdb.percona.com/PerconaServerMongoDBBackup
+      owner: spec.clusterName
+      storage: spec.storageName
+      succeeded: status.state=ready
+      failed: status.state=error
+  psmdb.percona.com/PerconaServerMongoDBBackup:
+    source: percona/percona-server-mongodb-operator@b15af5003
+    store: spec.clusterName
+    succeeded: status.state=ready
+  mysql.oracle.com/InnoDBCluster:
+    source: mysql/mysql-operator@aec777a
+    each: spec.backupSchedules
+    store: metadata.name
+    schedule: schedule
+    paused: enabled=false
+    storage: {name: backupProfileName, within: spec.backupProfiles, inline: backupProfile}
+    bucket: ["*.storage.*.bucketName", "*.storage.azure.containerName"]
+    endpoint: "*.storage.s3.endpoint"
+    doubts:
+      - when: snapshot
+        advice: replace `snapshot` with `dumpInstance` in its profile, because the operator may not implement snapshots
+      - when:
+          - dumpInstance.dumpOptions.includeSchemas
+          - dumpInstance.dumpOptions.excludeSchemas
+          - dumpInstance.dumpOptions.includeTables
+          - dumpInstance.dumpOptions.excludeTables
+          - dumpInstance.dumpOptions.where
+          - dumpInstance.dumpOptions.partitions
+          - dumpInstance.dumpOptions.ddlOnly
+          - dumpInstance.dumpOptions.dataOnly
+          - dumpInstance.dumpOptions.dryRun
+        advice: remove the `dumpOptions` that leave data out of the dump
+    runs:
+      kind: mysql.oracle.com/MySQLBackup
+      owner: spec.clusterName
+      storage: spec.backupProfileName
+      succeeded: status.status=Completed
+      failed: status.status=Error
+  mysql.oracle.com/MySQLBackup:
+    source: mysql/mysql-operator@aec777a
+    store: spec.clusterName
+    succeeded: status.status=Completed
+  # A snapshot on an instance's own PVC is not a backup. A flag may point S3 at any server, so the row has no `bucket`.
+  dragonflydb.io/Dragonfly:
+    source: dragonflydb/dragonfly-operator@b28637d
+    each: ["spec.snapshot.dir=s3://*", "spec.snapshot.dir=gs://*", "spec.args=--dir=s3://*", "spec.args=--dir=gs://*"]
+    store: metadata.name
+    schedule: spec.snapshot.cron
+    doubts:
+      - when: spec.args=--dbfilename=
+        advice: remove `--dbfilename=`, because an empty file name turns snapshots off
   k8s.mariadb.com/Backup: &mariadb-backup
     source: mariadb-operator/mariadb-operator@8970edf83
     store: spec.mariaDbRef.name
     schedule: spec.schedule.cron
     paused: spec.schedule.suspend
+    databases:
+      only: spec.databases
+      declared:
+        - {kind: k8s.mariadb.com/MariaDB, store: metadata.name, name: spec.database}
+        - {kind: k8s.mariadb.com/Database, store: spec.mariaDbRef.name, name: [spec.name, metadata.name]}
     retention: spec.maxRetention
+    defaultRetention: {unless: spec.maxRetention, keeps: 720h}
     bucket: spec.storage.s3.bucket
     endpoint: spec.storage.s3.endpoint
     region: spec.storage.s3.region

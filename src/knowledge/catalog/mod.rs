@@ -103,7 +103,7 @@ impl Catalog {
         self.backups
             .keys()
             .filter(|kind| !self.operators.contains_key(kind))
-            .chain(runs)
+            .chain(runs.filter(|kind| !self.backups.contains_key(kind)))
             .map(GroupKind::parts)
     }
 

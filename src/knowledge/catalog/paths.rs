@@ -70,6 +70,22 @@ pub(crate) struct FieldPath {
     pub value: Option<String>,
 }
 
+impl FieldPath {
+    /// Whether it starts at the object instead of at an entry of `each`.
+    pub(crate) fn is_absolute(&self) -> bool {
+        matches!(self.keys.split('.').next(), Some("metadata" | "spec" | "status"))
+    }
+
+    /// Whether a field with this text counts. A value that ends with `*` is a prefix.
+    pub(crate) fn accepts(&self, text: &str) -> bool {
+        let Some(value) = &self.value else { return true };
+        match value.strip_suffix('*') {
+            Some(prefix) => text.starts_with(prefix),
+            None => text.eq_ignore_ascii_case(value),
+        }
+    }
+}
+
 /// The places at which a value may stand, the preferred one first.
 #[derive(Default)]
 pub(crate) struct FieldPaths(pub Vec<FieldPath>);

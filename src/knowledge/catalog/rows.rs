@@ -26,7 +26,9 @@ pub(crate) struct OperatorRow {
     pub claim: FieldPaths,
     pub class: FieldPaths,
     pub ephemeral: FieldPaths,
+    pub snapshots: FieldPaths,
     pub required_apart: FieldPaths,
+    pub apart_replaced_by: FieldPaths,
     pub affinity: FieldPaths,
     pub spread: FieldPaths,
     pub over_zones: FieldPaths,
@@ -36,6 +38,7 @@ pub(crate) struct OperatorRow {
     pub labels: BTreeMap<String, String>,
     pub pod_labels: FieldPaths,
     pub hosts: Vec<String>,
+    pub service: FieldPaths,
 }
 
 /// The facts that hold for every store of a kind. An absent one is unknown.
@@ -95,6 +98,7 @@ pub(crate) struct LabelledKind {
 #[serde(default, rename_all = "camelCase", deny_unknown_fields, expecting = "a map")]
 pub(crate) struct OperatorDefaults {
     pub members: Option<u32>,
+    pub proxies: Option<u32>,
     pub claim: bool,
     pub required_apart: Option<String>,
     pub preferred_apart: Option<String>,
@@ -109,6 +113,10 @@ pub(crate) struct ProxyFields {
     pub members: FieldPaths,
     pub required_apart: FieldPaths,
     pub node_selector: FieldPaths,
+    pub affinity: FieldPaths,
+    pub spread: FieldPaths,
+    pub labels: Vec<BTreeMap<String, String>>,
+    pub pod_labels: FieldPaths,
 }
 
 /// A custom resource that backs up claims or a store.
@@ -126,15 +134,54 @@ pub(crate) struct BackupRow {
     pub copies_files: FieldPaths,
     pub schedule: FieldPaths,
     pub paused: FieldPaths,
+    pub doubts: Vec<DoubtfulSetting>,
+    pub databases: Option<DatabaseFilter>,
     pub retention: FieldPaths,
+    pub default_retention: Option<DefaultRetention>,
     pub storage: Option<NamedStorage>,
     pub bucket: FieldPaths,
     pub endpoint: FieldPaths,
     pub region: FieldPaths,
     pub log: Option<LogUpload>,
     pub last_good: FieldPaths,
+    pub succeeded: FieldPaths,
     pub failed: FieldPaths,
     pub runs: Option<BackupRuns>,
+}
+
+/// A setting with which the schedule does not prove that the data is saved.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, expecting = "a map")]
+pub(crate) struct DoubtfulSetting {
+    pub when: FieldPaths,
+    pub advice: String,
+}
+
+/// The list that limits a dump to some databases, and the objects that show which databases exist.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, expecting = "a map")]
+pub(crate) struct DatabaseFilter {
+    pub only: FieldPaths,
+    pub declared: Vec<DatabaseDeclaration>,
+}
+
+/// A kind of object that creates a database in a store.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, expecting = "a map")]
+pub(crate) struct DatabaseDeclaration {
+    pub kind: GroupKind,
+    pub store: FieldPaths,
+    pub name: FieldPaths,
+}
+
+/// What a tool keeps in addition to the written retention, unless a field overrides it.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, expecting = "a map")]
+pub(crate) struct DefaultRetention {
+    #[serde(default)]
+    pub when: FieldPaths,
+    pub unless: FieldPaths,
+    pub keeps: serde_json::Value,
 }
 
 /// The claims of its namespace that a backup takes.
@@ -146,12 +193,14 @@ pub(crate) struct ClaimSelection {
     pub skips: Vec<String>,
 }
 
-/// A destination that a schedule names, and the map that defines it.
+/// A destination that a schedule names, and the map or list that defines it.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, expecting = "a map")]
 pub(crate) struct NamedStorage {
     pub name: FieldPaths,
     pub within: FieldPaths,
+    #[serde(default)]
+    pub inline: FieldPaths,
 }
 
 /// The upload of a log for point-in-time recovery.
@@ -159,18 +208,36 @@ pub(crate) struct NamedStorage {
 #[serde(rename_all = "camelCase", deny_unknown_fields, expecting = "a map")]
 pub(crate) struct LogUpload {
     pub enabled: FieldPaths,
+    #[serde(default)]
+    pub storage: FieldPaths,
+    #[serde(default)]
+    pub main: FieldPaths,
     pub interval: FieldPaths,
     pub unit: Duration,
     pub default: u32,
 }
 
-/// The objects that a schedule creates and owns, and the condition with which one succeeds.
+/// The objects that a schedule creates, each of which reports one run.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, expecting = "a map")]
 pub(crate) struct BackupRuns {
     pub kind: GroupKind,
-    pub condition: String,
-    pub reason: String,
+    pub label: Option<String>,
+    #[serde(default)]
+    pub owner: FieldPaths,
+    #[serde(default)]
+    pub storage: FieldPaths,
+    #[serde(default)]
+    pub claim: FieldPaths,
+    #[serde(default)]
+    pub expected: FieldPaths,
+    #[serde(default)]
+    pub succeeded: FieldPaths,
+    #[serde(default)]
+    pub failed: FieldPaths,
+    pub condition: Option<String>,
+    pub reason: Option<String>,
+    pub log_condition: Option<String>,
 }
 
 /// A storage driver that keeps several copies of a volume.

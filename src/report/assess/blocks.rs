@@ -28,6 +28,7 @@ pub(crate) struct ReportFix {
     /// The part of the HTML report that has the calculation.
     pub anchor: &'static str,
     pub title: &'static str,
+    pub items: Vec<String>,
     pub problem: String,
     pub advice: String,
     pub location: Option<String>,

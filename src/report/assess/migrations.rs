@@ -15,6 +15,9 @@ use crate::plan::wiring::find_wiring_gaps;
 use crate::verdict::may_be_former_source;
 use crate::verdict::model::Assessment;
 
+/// With more commands than this, a screen with fixes shows only one.
+const MAX_COMMANDS: usize = 2;
+
 /// A PostgreSQL that a migration to CloudNativePG would give a failover or a WAL archive.
 #[derive(Clone, Serialize, JsonSchema)]
 pub(crate) struct AdvisedMigration {
@@ -37,7 +40,19 @@ pub(crate) fn insert_commands(
         let text = format!("To complete the migration to {cluster}, apply the rendered output, and then run:");
         commands.push(ReportBlock::Command(text, migrate_command_for(files, cluster)));
     }
-    for alike in words::group_by(advised.iter(), |migration| migration.import.clone()) {
+
+    let fixes = blocks.iter().position(|block| matches!(block, ReportBlock::Fixes(_)));
+    let mut groups = words::group_by(advised.iter(), |migration| migration.import.clone());
+    let mut omitted = 0;
+    if let Some(ReportBlock::Fixes(shown)) = fixes.map(|at| &blocks[at])
+        && groups.len() > MAX_COMMANDS
+    {
+        let fixed = Vec::from_iter(shown.iter().flat_map(|fix| &fix.items));
+        let place = |migration: &&AdvisedMigration| fixed.iter().position(|item| **item == migration.source);
+        groups.sort_by_key(|alike| alike.iter().filter_map(place).min().unwrap_or(fixed.len()));
+        omitted = groups.split_off(1).len();
+    }
+    for alike in groups {
         let sources = Vec::from_iter(alike.iter().map(|migration| migration.source.as_str()));
         let sources = words::name_few(&sources, sources.len());
         let (how, command) = match &alike[0].import {
@@ -49,8 +64,12 @@ pub(crate) fn insert_commands(
         };
         commands.push(ReportBlock::Command(format!("To migrate {sources}, {how}:"), command));
     }
+    if omitted > 0 {
+        commands.push(ReportBlock::Text(format!(
+            "`--verbose` shows {omitted} more commands for other migrations."
+        )));
+    }
 
-    let fixes = blocks.iter().position(|block| matches!(block, ReportBlock::Fixes(_)));
     let at = fixes.map_or(blocks.len(), |at| at + 1);
     blocks.splice(at..at, commands);
 }

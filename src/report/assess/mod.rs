@@ -17,6 +17,7 @@ pub(crate) mod warnings;
 pub(crate) mod what_if;
 pub(crate) mod words;
 
+mod long_lists;
 mod missing;
 mod reasons;
 mod references;

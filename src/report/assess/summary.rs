@@ -2,6 +2,7 @@
 
 use super::blocks::ReportBlock;
 use super::concerns::{ConcernKind, rank_concerns};
+use super::long_lists::group_long_list;
 use super::references::list_references;
 use super::table::{self, TableDetail};
 use super::{availability, missing, words};
@@ -88,7 +89,7 @@ pub(super) fn list_unchecked_objectives(assessment: &Assessment) -> Vec<String> 
 /// The objectives, the input and the dependencies that hagen did not check.
 pub(super) fn list_unjudged(assessment: &Assessment) -> Vec<String> {
     let mut lines = list_unchecked_objectives(assessment);
-    lines.extend(assessment.unread.iter().cloned());
+    lines.extend(group_long_list(assessment.unread.clone(), &assessment.items));
     lines.extend(list_references(assessment));
     lines
 }

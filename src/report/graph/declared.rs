@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{GraphNodeRole, SystemDiagram, pluralize, serialized_name};
+use crate::assess::members::count_replicas;
 use crate::blueprint::declared_stores::DeclaredStore;
 use crate::blueprint::pod_place::PodPlace;
 use crate::blueprint::{Blueprint, ItemRef, Service};
@@ -42,7 +43,8 @@ fn store_lines(blueprint: &Blueprint, store: &DeclaredStore) -> Vec<String> {
         .cloned()
         .chain(store.run_by.iter().map(serialized_name));
     let mut lines = Vec::from_iter(kind.reduce(|engine, runner| format!("{engine}, {runner}")));
-    let pods: usize = services.iter().map(|service| service.spec.replicas.min as usize).sum();
+    let counts = services.iter().map(|service| count_replicas(blueprint, service));
+    let pods = counts.sum::<Option<u32>>().unwrap_or(0) as usize;
     let size = match (store.members, store.shards, pods.max(store.places.len())) {
         (Some(members), Some(shards @ 2..), _) => {
             format!("{shards} shards of {}", pluralize(members as usize, "instance"))

@@ -10,6 +10,7 @@ mod text;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::assess::members::count_replicas;
 use crate::blueprint::vendor::ManagedStore;
 use crate::blueprint::{Blueprint, ItemRef, PostgresRole, Region, Service, google, names, raw};
 use crate::plan::calls;
@@ -330,6 +331,7 @@ fn service_lines(blueprint: &Blueprint, service: &Service) -> Vec<String> {
         return [vec![serialized_name(&spec.platform)], region_lines(blueprint, runs)].concat();
     }
     let pods = |region: &Region| match service.replicas(region) {
+        _ if count_replicas(blueprint, service).is_none() => Some("unknown number of pods".to_owned()),
         (min, max) if service.autoscaled(region) => Some(format!("{min} to {max} pods")),
         (min, _) => Some(pluralize(min as usize, "pod")),
     };

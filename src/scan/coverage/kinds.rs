@@ -1,6 +1,10 @@
-//! The kinds of Kubernetes objects that leave no gap in a check.
+//! How much the rules know about each kind of Kubernetes object.
 
+use crate::diagnostics::gap::GapReason;
+use crate::knowledge::catalog::catalog;
+use crate::kubernetes::kinds::WORKLOADS;
 use crate::kubernetes::versions::is_built_in;
+use crate::scan::schema::KUBERNETES_SCHEMAS;
 
 /// The kinds that rules judge without a reader of their own, by API group.
 const JUDGED: [(&str, &str); 4] = [
@@ -75,4 +79,22 @@ pub(crate) fn is_covered(group: &str, kind: &str) -> bool {
     let mut rows = tables.iter().copied().flatten();
     BUILT_IN.contains(&group) && is_built_in(kind) && kind != "ReplicationController"
         || rows.any(|(own, kinds)| *own == group && kinds.split(' ').any(|own| own == "*" || own == kind))
+}
+
+/// The gap that an object of this kind leaves. It follows the tables from which the rules get their objects.
+pub(super) fn kind_gap(group: &str, kind: &str) -> Option<GapReason> {
+    if is_covered(group, kind) {
+        return None;
+    }
+    let built_in_workloads = WORKLOADS.into_iter().filter(|(group, _)| BUILT_IN.contains(group));
+    // A schema is named `GROUP/VERSION/KIND`.
+    let with_schema = KUBERNETES_SCHEMAS
+        .kinds()
+        .filter_map(|name| name.split('/').next().zip(name.split('/').nth(2)));
+    let mut partly_known = catalog().store_kinds().chain(built_in_workloads).chain(with_schema);
+    if partly_known.any(|known| known == (group, kind)) {
+        Some(GapReason::PartlyKnownKind)
+    } else {
+        Some(GapReason::Kind)
+    }
 }

@@ -99,9 +99,10 @@ fn object_gaps<'a>(object: Object<'a>, kustomize: &Kustomize<'a>) -> Vec<Coverag
         }
         ("argoproj.io", "Application" | "ApplicationSet") => application_gaps(object),
         (_, "HelmRelease") | ("helm.cattle.io", "HelmChart") => gap(GapReason::Release, object.name()),
-        // A row of the catalog tells the rules too little about its kind to cover it.
-        _ if kinds::is_covered(group, kind) => Vec::new(),
-        _ => gap(GapReason::Kind, format!("{kind}.{group}").trim_end_matches('.')),
+        _ => match kinds::kind_gap(group, kind) {
+            Some(reason) => gap(reason, format!("{kind}.{group}").trim_end_matches('.')),
+            None => Vec::new(),
+        },
     }
 }
 

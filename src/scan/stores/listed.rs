@@ -3,7 +3,7 @@
 //! A row names only some of the labels and ports of a store, so these stores stay apart from those of `read_stores`,
 //! against which rules resolve selectors.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::fields::{field, new_pods, new_store};
 use super::model::{
@@ -29,6 +29,8 @@ pub(crate) struct ListedStore<'a> {
     pub classes: Vec<Option<&'a str>>,
     pub ready: Option<u32>,
     pub hosts: BTreeSet<String>,
+    /// Whether an in-memory store writes snapshots; `None` for other stores.
+    pub has_snapshots: Option<bool>,
     /// A topic that has only one copy.
     pub single_copy: Option<Object<'a>>,
 }
@@ -106,8 +108,8 @@ fn read_store<'a>(files: &'a FileSet, object: Object<'a>, row: &'static Operator
     store
         .switched_off
         .extend(find_switch(&fields, &row.manual, StoreDuty::Failover));
-    store.pods.extend(read_proxy(&fields, row));
-    let mut hosts = BTreeSet::new();
+    store.pods.extend(read_proxy(&store, &fields, row));
+    let mut hosts = BTreeSet::from_iter(fields.text(&row.service).map(str::to_owned));
     for host in row.hosts.iter().map(|host| host.replace("{name}", object.name())) {
         hosts.extend(
             entries
@@ -127,6 +129,7 @@ fn read_store<'a>(files: &'a FileSet, object: Object<'a>, row: &'static Operator
         classes: entries.iter().map(|entry| storage_class(entry, row)).collect(),
         ready: fields.count(&row.ready),
         hosts,
+        has_snapshots: (!row.snapshots.0.is_empty()).then(|| fields.is_on(&row.snapshots)),
         single_copy: labelled_objects(files, object, row.topics.as_ref())
             .into_iter()
             .find(is_single),
@@ -146,6 +149,15 @@ fn topology_key<'a>(written: Option<&'a str>, default: Option<&'a str>) -> Optio
         Some(key) => is_zone(key).then_some(key),
         None => default,
     }
+}
+
+fn fill_labels<'a>(
+    labels: &'a BTreeMap<String, String>,
+    name: &str,
+) -> impl Iterator<Item = (&'a str, Option<String>)> {
+    labels
+        .iter()
+        .map(move |(key, value)| (key.as_str(), Some(value.replace("{name}", name))))
 }
 
 fn read_group<'a>(object: Object<'a>, fields: &RowFields<'a, Node>, row: &'static OperatorRow) -> DataStore<'a> {
@@ -169,13 +181,9 @@ fn read_group<'a>(object: Object<'a>, fields: &RowFields<'a, Node>, row: &'stati
     );
     let has_claim = defaults.claim || fields.is_on(&row.claim);
     store.volume = find_switch(fields, &row.ephemeral, StoreVolume::Ephemeral).or(has_claim.then_some(lasting));
-    let labels = row
-        .labels
-        .iter()
-        .map(|(key, value)| (key.as_str(), Some(value.replace("{name}", object.name()))));
     let given = Vec::from_iter(fields.all(&row.pod_labels).into_iter().map(Some));
     let mut pods = new_pods(StorePodRole::Members, store.members, &given, &[]);
-    pods.labels.extend(labels);
+    pods.labels.extend(fill_labels(&row.labels, object.name()));
     store.pods.push(pods);
     let placing = [&row.required_apart, &row.spread, &row.affinity];
     let has_default = [
@@ -218,7 +226,12 @@ fn read_scheduling<'a>(fields: &RowFields<'a, Node>, row: &'static OperatorRow) 
     scheduling
         .implied
         .extend(fields.is_on(&row.over_zones).then_some((ZONE, MemberSpread::Required)));
-    if scheduling.node_affinity.or(scheduling.anti_affinity).is_none() {
+    let is_replaced = if row.apart_replaced_by.0.is_empty() {
+        scheduling.node_affinity.or(scheduling.anti_affinity).is_some()
+    } else {
+        fields.is_on(&row.apart_replaced_by)
+    };
+    if !is_replaced {
         let required = topology_key(fields.text(&row.required_apart), defaults.required_apart.as_deref());
         scheduling
             .implied
@@ -261,34 +274,45 @@ fn join_groups<'a>(mut all: DataStore<'a>, group: &DataStore<'a>, traits: &Store
     all
 }
 
-fn read_proxy<'a>(fields: &RowFields<'a, Node>, row: &'static OperatorRow) -> Option<StorePods<'a>> {
+fn read_proxy<'a>(
+    store: &DataStore<'a>,
+    fields: &RowFields<'a, Node>,
+    row: &'static OperatorRow,
+) -> Option<StorePods<'a>> {
     let proxy = &row.proxy;
     let at = if proxy.enabled.0.is_empty() {
         0
     } else {
         fields.find_on(&proxy.enabled)?.0
     };
-    let size = proxy.members.0.get(at)?;
-    let count = fields
-        .follow(size)
-        .first()
-        .and_then(|node| Some(Stated::new(node.literal().parse().ok()?, node.span, &size.keys)));
-    let pods = new_pods(StorePodRole::Pooler, count, &[], &[]);
-    let written = proxy
-        .required_apart
-        .0
-        .get(at)
-        .and_then(|path| fields.follow(path).first().copied()?.string());
-    let apart = topology_key(written, row.defaults.required_apart.as_deref()).map(|key| (key, MemberSpread::Required));
-    let node_selector = proxy
-        .node_selector
-        .0
-        .get(at)
-        .and_then(|path| fields.follow(path).first().copied());
+    let all = |paths: &FieldPaths| paths.0.get(at).map(|path| fields.follow(path)).unwrap_or_default();
+    let first = |paths: &FieldPaths| all(paths).first().copied();
+
+    let size = &proxy.members.0.get(at)?.keys;
+    let count = match first(&proxy.members) {
+        Some(node) => node
+            .literal()
+            .parse()
+            .ok()
+            .map(|count| Stated::new(count, node.span, size)),
+        None => row.defaults.proxies.map(|count| Stated::new(count, store.span, size)),
+    };
+    let mut pods = new_pods(StorePodRole::Pooler, count, &[first(&proxy.pod_labels)], &[]);
+    if let Some(labels) = proxy.labels.get(at) {
+        pods.labels.extend(fill_labels(labels, store.name));
+    }
+
+    let affinity = first(&proxy.affinity);
+    let written = first(&proxy.required_apart).and_then(Node::string);
+    let apart = topology_key(written, row.defaults.required_apart.as_deref()).filter(|_| affinity.is_none());
     let scheduling = SchedulingFields {
-        node_selector,
-        implied: Vec::from_iter(apart),
-        ..SchedulingFields::default()
+        node_selector: first(&proxy.node_selector),
+        node_affinity: affinity.and_then(|affinity| field(affinity, "nodeAffinity")),
+        pod_affinity: None,
+        anti_affinity: affinity.and_then(|affinity| field(affinity, "podAntiAffinity")),
+        constraints: all(&proxy.spread),
+        knows_plain_labels: !proxy.pod_labels.0.is_empty(),
+        implied: Vec::from_iter(apart.map(|key| (key, MemberSpread::Required))),
     };
     Some(StorePods {
         spread: Some(scheduling.group_spread(&pods)),

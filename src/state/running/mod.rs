@@ -1,15 +1,23 @@
 //! Reads the sources that describe a running system: dumps, manifests and Terraform's output, with their positions.
 
+pub(crate) mod built;
+mod directory;
+mod references;
+mod survey;
+pub(crate) mod unread;
+
+use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
 use std::path::Path;
+use std::sync::Arc;
 
 use serde_json::{Value, json};
 
 use super::dump::SUPPORTED_SOURCES;
 pub(crate) use super::dump::SourceObject;
-use super::{Deployed, MAX_FILE_BYTES, SourceError, State, dump, kustomize, recognise, split_prefix};
+use super::{Deployed, MAX_FILE_BYTES, SourceError, State, dump, recognise};
+use crate::document::Source;
 use crate::document::terraform::{recognise_output, show_raw_state};
-use crate::document::{Source, text};
 
 /// The objects of a namespace, and of the cluster around it.
 #[cfg_attr(not(feature = "live"), allow(dead_code, reason = "only the client makes one"))]
@@ -44,30 +52,17 @@ pub(crate) struct RunningSources {
     pub skipped: Vec<SourceError>,
     /// The named files, and each directory that held objects. `diff` does not read subdirectories.
     pub paths: Vec<String>,
+    /// Whether plain manifests were left out because an overlay or a deployer may change them.
+    pub lacks_base: bool,
     pub total_bytes: u64,
+    /// The texts that `--build` printed, by their indices.
+    pub built: BTreeMap<u32, Arc<built::BuiltText>>,
+    pub build: built::BuildNotes,
+    /// What is known about the contents of the gaps.
+    pub unread_parts: Vec<unread::UnreadPart>,
 }
 
 impl RunningSources {
-    /// Reads a file, a directory, or standard input for `-`.
-    pub(crate) fn read(&mut self, source: &str) -> Result<(), SourceError> {
-        let path = Path::new(split_prefix(source).1);
-        let name = if source == "-" { "standard input" } else { source };
-        if source == "-" && std::io::stdin().is_terminal() {
-            let hint = "pipe objects into it, as in `helm template NAME CHART | hagen assess --from -`";
-            return Err(SourceError::new(name, "it is a terminal", hint));
-        }
-        let bytes = if !path.is_dir() {
-            read_bytes(name, path)?
-        } else if kustomize::changes_files(path) {
-            self.generated.push(self.texts.len());
-            kustomize::build_kustomization(name, path)?
-        } else {
-            return self.read_directory(path, self.prefers_top_level);
-        };
-        self.paths.push(source.to_owned());
-        self.add_bytes(name, bytes)
-    }
-
     /// Adds the objects of a live cluster.
     pub(crate) fn add_listed(&mut self, objects: Vec<Value>) -> Result<(), SourceError> {
         // The readers of stores tell written values from defaults by their positions, so they need a text.
@@ -76,75 +71,6 @@ impl RunningSources {
         let text = std::mem::take(&mut list).to_string();
         self.generated.push(self.texts.len());
         self.add_bytes("the cluster", text.into_bytes())
-    }
-
-    fn read_directory(&mut self, directory: &Path, prefers_top_level: bool) -> Result<(), SourceError> {
-        let name = directory.display().to_string();
-        if directory.join("Chart.yaml").is_file() {
-            let hint = format!("render it with `helm template RELEASE {name}`, and pipe that into the source `-`");
-            return Err(SourceError::new(&name, "it is a Helm chart", hint));
-        }
-        if kustomize::changes_files(directory) {
-            return Err(SourceError::new(
-                &name,
-                "it is a Kustomization",
-                "name it as a source if it is deployed",
-            ));
-        }
-        let entries = std::fs::read_dir(directory).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-        let mut entries = entries.map_err(|why| SourceError::new(&name, why, "name a readable directory"))?;
-        entries.sort_by_cached_key(|entry| (entry.path().is_dir(), entry.file_name()));
-        let known = self.texts.len();
-        let first_object = self.objects.len();
-        let mut is_complete = None;
-        for entry in entries {
-            let path = entry.path();
-            let file_name = entry.file_name().to_string_lossy().into_owned();
-            let is_data = recognise::is_data(&file_name) || file_name.ends_with(".tfstate");
-            if file_name.starts_with('.') || file_name.starts_with("kustomization.") || !is_data && !path.is_dir() {
-                continue;
-            }
-            let name = path.display().to_string();
-            let read = match entry.file_type() {
-                Ok(kind) if kind.is_dir() => {
-                    let has_workload = || self.objects[first_object..].iter().any(SourceObject::has_pod_template);
-                    if *is_complete.get_or_insert_with(|| prefers_top_level && has_workload()) {
-                        Err(SourceError::new(&name, "it is a subdirectory", "name it as a source"))
-                    } else {
-                        self.read_directory(&path, false)
-                    }
-                }
-                Ok(kind) if kind.is_file() => self.read_found_file(&name, &path),
-                // A link may lead anywhere, and a pipe never ends.
-                _ => Err(SourceError::new(
-                    &name,
-                    "it is not a regular file",
-                    "name it as a source",
-                )),
-            };
-            self.gaps.extend(read.err());
-        }
-        if self.texts[known..]
-            .iter()
-            .any(|text| Path::new(&text.name).parent() == Some(directory))
-        {
-            self.paths.push(name);
-        }
-        Ok(())
-    }
-
-    /// A directory often holds the files of other programs too. Their errors leave no gap.
-    fn read_found_file(&mut self, name: &str, path: &Path) -> Result<(), SourceError> {
-        let bytes = read_bytes(name, path)?;
-        let text = text::decode(bytes.clone()).unwrap_or_else(|broken| broken.text);
-        let is_marked = text.contains("apiVersion") && text.contains("kind") || text.contains("terraform_version");
-        let may_belong = text::is_gzip(&bytes)
-            || !text.contains(dump::OWN_VERSION) && (is_marked || dump::has_manifest(&Source::new(name, text)));
-        match self.add_bytes(name, bytes) {
-            Err(problem) if !may_belong => self.skipped.push(problem),
-            result => result?,
-        }
-        Ok(())
     }
 
     fn add_bytes(&mut self, name: &str, bytes: Vec<u8>) -> Result<(), SourceError> {
@@ -195,6 +121,10 @@ impl RunningSources {
 }
 
 fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, SourceError> {
+    if path == Path::new("-") && std::io::stdin().is_terminal() {
+        let hint = "pipe objects into it, as in `helm template NAME CHART | hagen assess --from -`";
+        return Err(SourceError::new(name, "it is a terminal", hint));
+    }
     if path != Path::new("-") && path.try_exists().is_ok_and(|exists| !exists) {
         return Err(SourceError::new(name, "it does not exist", SUPPORTED_SOURCES));
     }

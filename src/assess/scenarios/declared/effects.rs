@@ -15,11 +15,12 @@ use crate::assess::scenarios::system::{StorePart, SystemPart};
 use crate::assess::scenarios::worst_case::tolerable_return;
 use crate::assess::scenarios::{commits, managed, restores, service};
 use crate::assess::survival::declared::{CopySearch, DECLARED};
-use crate::assess::survival::volumes::VolumeFault;
+use crate::assess::survival::volumes::{VolumeFault, volume_requirement};
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::Service;
 use crate::blueprint::declared_stores::{FailoverMode, HelperRole, MemberVolume, ReplicationMode, RunBy, SpreadRule};
 use crate::blueprint::offer::Replacement;
+use crate::plan::pod_volumes::pod_volumes;
 
 const SPREAD_FIX: &str = "run three instances, one in each zone";
 
@@ -43,10 +44,24 @@ pub(crate) fn loss_effect(store: &StorePart<'_>, hit: Hit<'_>) -> Effect {
 /// The effect on any service, which may run a store.
 pub(crate) fn pod_loss_effect(pods: &SystemPart<'_, Service>, hit: Hit<'_>) -> Effect {
     let plain = service::loss_effect(pods, hit);
-    match pods.system.store_written_by(pods) {
-        Some(store) => store_effect(&store.with_region(pods.region), hit, Some(&plain)),
-        None => plain,
+    let Some(store) = pods.system.store_written_by(pods) else {
+        return plain;
+    };
+    let mut effect = store_effect(&store.with_region(pods.region), hit, Some(&plain));
+
+    // A failover does not replace a volume that all instances mount.
+    let (fault, _) = hit.volume_fault();
+    for volume in pod_volumes(pods.blueprint, pods)
+        .iter()
+        .filter(|it| it.is_unlocated_share())
+    {
+        let need = volume_requirement(volume, fault);
+        if !volume.claim.scratch {
+            effect.loss = effect.loss.map(|loss| loss.requiring([need.clone()]));
+        }
+        effect.outage = effect.outage.requiring([need]);
     }
+    effect
 }
 
 fn open_step(need: Requirement) -> Derivation {
@@ -464,14 +479,15 @@ impl StoreFault<'_> {
         let clause = &self.members.clause;
         let by_people = |what: &str| {
             let step = store.constant_term(constant::INTERVENTION);
-            response_time(self.store).then(step.with_description(format!("{clause}, and the on-call engineer {what}")))
+            response_time(self.store)
+                .then(step.with_description(format!("the on-call engineer {what}, because {clause}")))
         };
         let is_operated = store.is_operated();
         let start = if is_operated {
             store.constant_term(constant::CRASH_RECOVERY)
         } else {
             managed::vendor_replacement(store, store.vendor())
-                .with_description(format!("{clause}, and a replacement starts"))
+                .with_description(format!("a replacement starts, because {clause}"))
         };
         match self.hit.hit {
             Hit::Nodes(_) | Hit::Zones(_) if is_operated => by_people("deletes the lost pod")

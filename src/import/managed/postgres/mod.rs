@@ -17,6 +17,7 @@ use super::conversion::Misfit;
 use crate::blueprint::declared_stores::RunBy;
 use crate::import::draft::ImportedStore;
 use crate::import::objects::NamespaceObjects;
+use crate::import::placeholders::{UNKNOWN_VALUE, holds_placeholder};
 use crate::import::writing::CommentedYaml;
 use takeover::ClusterTakeover;
 
@@ -51,6 +52,18 @@ impl Takeovers {
             }
         }
         all
+    }
+
+    /// Leaves each Cluster in `stores` whose rendered objects would replace a real value with a placeholder.
+    pub(in crate::import) fn leave_unknown(&mut self, objects: &NamespaceObjects<'_>) {
+        let is_unknown = |(kind, name): &(&str, String)| holds_placeholder(objects.find(kind, name));
+        for (name, takeover) in std::mem::take(&mut self.taken) {
+            if takeover.objects.iter().any(is_unknown) {
+                self.left.insert(name, UNKNOWN_VALUE.to_owned());
+            } else {
+                self.taken.insert(name, takeover);
+            }
+        }
     }
 
     /// Leaves each Cluster in `stores` that adds an error to the blueprint. The error may lie in a client or in another

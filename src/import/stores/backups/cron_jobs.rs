@@ -4,8 +4,11 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::clues::BackupClues;
 use super::dump_targets::DumpTargets;
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
+use super::possible::{BackupReach, PossibleBackup};
+use super::unread::STATE_AGE;
 use crate::blueprint::units::Duration;
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
@@ -17,6 +20,9 @@ use crate::import::workload::ImportedWorkload;
 use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::image::image_program;
+use crate::knowledge::keys::has_word;
+use crate::kubernetes::service_hosts::service_behind;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::backups::steps::{JobStep, StepDump};
 use crate::scan::backups::{BackupJob, DumpDestination};
 use crate::scan::chain::jobs::DUMP_WORDS;
@@ -32,61 +38,81 @@ struct BackupCronJob<'a> {
     volumes: &'a [LastingVolume<'a>],
 }
 
-pub(super) fn read_cron_jobs(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut BackupFindings) {
+/// Returns the workloads that may be backups, but cannot be evaluated.
+pub(super) fn read_cron_jobs(
+    objects: &NamespaceObjects<'_>,
+    draft: &Draft<'_>,
+    found: &mut BackupFindings,
+) -> Vec<PossibleBackup> {
     let targets = std::cell::LazyCell::new(|| DumpTargets::new(objects, draft));
     let databases = std::cell::LazyCell::new(|| database_claims(objects, draft));
+    let mut candidates = Vec::new();
     for (service, workload) in draft.services.iter().filter(|(_, workload)| workload.kind != "Job") {
-        let known = found.backups.len();
-        let mut doubt = None;
-        let mut images = array_or_empty(&workload.pod["containers"])
-            .iter()
-            .map(|container| str_or_empty(&container["image"]));
-        let mut is_suspect = images.any(|image| image_program(image).contains("backup"));
-        if workload.kind == "CronJob" {
-            let pod = workload.pod_in(objects);
-            let views = ContainerView::read_pod(&pod, &objects.finder());
-            let volumes = lasting_volumes(objects, service, workload);
-            let reader = BackupCronJob {
-                objects,
-                draft,
-                workload,
-                job: BackupJob::read(pod, &views),
-                volumes: &volumes,
-            };
-            for (at, dump) in reader
-                .job
-                .steps
-                .iter()
-                .enumerate()
-                .filter_map(|(at, step)| Some((at, step.dump.as_ref()?)))
-            {
-                match reader.read_dump(&targets, at, dump) {
-                    Ok(backup) => found.backups.push(backup),
-                    Err(reason) => doubt = Some(reason),
-                }
-            }
-            for (step, claim, backup) in reader.uploaded_claims() {
-                if step.skips_files() {
-                    doubt = doubt.or(Some("its upload has a filter, which may leave data out"));
-                } else if databases.contains(&claim) {
-                    doubt = doubt.or(Some("a copy of the files of a running database may not be restorable"));
-                } else {
-                    found.backups.push((BackupSubject::Claim(claim), backup));
-                }
-            }
-            is_suspect |= workload.name.contains("backup")
-                || views
-                    .iter()
-                    .any(|view| DUMP_WORDS.iter().any(|word| view.mentions(word)));
+        let is_cron_job = workload.kind == "CronJob";
+        if !is_cron_job && !workload.pod["containers"].items().iter().any(is_backup_container) {
+            continue;
         }
-        let doubt = doubt.or(is_suspect.then_some("the sources do not show what it saves"));
-        if let Some(reason) = doubt.filter(|_| found.backups.len() == known) {
+        let pod = workload.pod_in(objects);
+        let views = ContainerView::read_pod(&pod, &objects.finder());
+        let volumes = lasting_volumes(objects, service, workload);
+        let reader = BackupCronJob {
+            objects,
+            draft,
+            workload,
+            job: BackupJob::read(pod, &views),
+            volumes: &volumes,
+        };
+
+        let known = found.backups.len();
+        let doubt = if is_cron_job {
+            reader.add_backups(&targets, &databases, found)
+        } else {
+            None
+        };
+        let is_counted = found.backups.len() > known;
+        let has_dump = reader.job.steps.iter().any(|step| step.dump.is_some());
+        if has_dump && is_counted && doubt.is_none() {
+            continue;
+        }
+
+        let mut candidate = reader.describe_possible(&targets, &databases);
+        if is_cron_job && !is_counted && candidate.title.names_backup() {
+            let claims = volumes.iter().filter_map(|volume| volume.key.clone());
+            found.destinations.extend(claims.filter(|claim| is_backup_claim(claim)));
+        }
+        // The PVC that it uploads may hold what an unknown tool has taken from a datastore that the job names.
+        if is_counted && doubt.is_none() {
+            candidate.reach = BackupReach::Named;
+            candidate.claims.clear();
+        }
+        let reason = doubt.unwrap_or("the sources do not show what it saves");
+        if !is_counted && (doubt.is_some() || candidate.reach > BackupReach::Claims) {
             found.unread.insert(format!(
                 "{} {} is not counted as a backup: {reason}",
                 workload.kind, workload.name
             ));
         }
+        // A job that does not run saves nothing, whatever its tool is.
+        if !is_cron_job || reader.new_backup().spec.unusable.is_none() {
+            candidate.advice = format!("check this {}, because {reason}; {STATE_AGE}", workload.kind);
+            candidates.push(candidate);
+        }
     }
+    candidates
+}
+
+/// Only its name tells the destination of an unknown tool from a source whose workload was not read.
+fn is_backup_claim(name: &str) -> bool {
+    has_word(name, "backup backups dump dumps")
+}
+
+/// Whether a container that runs all the time may make backups on a schedule of its own.
+fn is_backup_container(container: &Value) -> bool {
+    let mut title = BackupClues::default();
+    title.add_text(container.text("name"));
+    title.add_text(image_program(container.text("image")));
+    // hagen reads the objects of these operators instead.
+    title.names_backup() && !title.has_any("k8up velero volsync")
 }
 
 /// The claims whose files a database changes in place. Redis replaces its snapshot atomically, so a copy is whole.
@@ -139,6 +165,103 @@ fn apply_status(backup: &mut FoundBackup, object: &Value, objects: &NamespaceObj
 }
 
 impl BackupCronJob<'_> {
+    /// Adds its dumps and uploads. If one of them does not count, returns the reason.
+    fn add_backups(
+        &self,
+        targets: &DumpTargets<'_>,
+        databases: &BTreeSet<String>,
+        found: &mut BackupFindings,
+    ) -> Option<&'static str> {
+        let mut doubt = None;
+        for (at, step) in self.job.steps.iter().enumerate() {
+            let Some(dump) = &step.dump else { continue };
+            match self.read_dump(targets, at, dump) {
+                Ok(backup) => found.backups.push(backup),
+                Err(reason) => doubt = Some(reason),
+            }
+        }
+        for (step, claim, backup) in self.uploaded_claims() {
+            if step.skips_files() {
+                doubt = doubt.or(Some("its upload has a filter, which may leave data out"));
+            } else if databases.contains(&claim) {
+                doubt = doubt.or(Some("a copy of the files of a running database may not be restorable"));
+            } else {
+                found.backups.push((BackupSubject::Claim(claim), backup));
+            }
+        }
+        doubt
+    }
+
+    fn describe_possible(&self, targets: &DumpTargets<'_>, databases: &BTreeSet<String>) -> PossibleBackup {
+        let ImportedWorkload { kind, name, .. } = self.workload;
+        let mut candidate = PossibleBackup {
+            object: Origin::new(kind, name, ""),
+            namespace: Some(self.objects.namespace.to_owned()),
+            ..PossibleBackup::default()
+        };
+        // A datastore in another namespace cannot look the position up.
+        if let Some(tree) = self
+            .objects
+            .files
+            .objects(kind)
+            .find(|tree| tree.text("metadata.name") == name)
+        {
+            candidate.object = candidate.object.at(tree.at("metadata.name").span);
+        }
+
+        candidate.title.add_text(name);
+        for view in self.job.containers {
+            candidate.title.add_text(view.container.text("name"));
+            candidate.title.add_text(image_program(view.container.text("image")));
+            for word in DUMP_WORDS.iter().filter(|word| view.mentions(word)) {
+                candidate.title.add_text(word);
+            }
+            view.words().for_each(|word| candidate.contents.add_text(word));
+            view.variables
+                .keys()
+                .for_each(|variable| candidate.contents.add_key(variable));
+        }
+        candidate.reach = candidate.suggested_reach();
+        // A sidecar saves the data of its own pod.
+        let is_sidecar = kind != "CronJob" && self.workload.pod["containers"].items().len() > 1;
+        if is_sidecar {
+            candidate.contents.add_name(name);
+        }
+        if is_sidecar || self.dumps_other_namespace() {
+            candidate.reach = BackupReach::Named;
+        } else if self
+            .job
+            .steps
+            .iter()
+            .any(|step| step.dump.is_some() || step.is_sending())
+        {
+            candidate.reach = candidate.reach.max(BackupReach::Named);
+        }
+
+        for at in targets.needed_stores(self.workload) {
+            candidate.contents.add_name(&self.draft.stores[at].name);
+        }
+        // An application's own jobs mount its PVC for other reasons, but hardly any job does so with a database's PVC.
+        for claim in self.volumes.iter().filter_map(|volume| volume.key.as_ref()) {
+            if candidate.reach > BackupReach::Claims || databases.contains(claim) {
+                candidate.claims.insert(claim.clone());
+            }
+        }
+        candidate
+    }
+
+    fn dumps_other_namespace(&self) -> bool {
+        let own = self.objects.namespace;
+        let hosts = self
+            .job
+            .steps
+            .iter()
+            .filter_map(|step| step.dump.as_ref()?.host.as_deref());
+        hosts
+            .filter_map(|host| service_behind(host, own))
+            .any(|(_, namespace)| namespace != own && !namespace.contains('$'))
+    }
+
     fn new_backup(&self) -> FoundBackup {
         let kind = &self.workload.kind;
         let name = &self.workload.name;

@@ -59,7 +59,7 @@ impl<'a> DumpTargets<'a> {
         own
     }
 
-    fn needed_stores(&self, workload: &ImportedWorkload) -> Vec<usize> {
+    pub(super) fn needed_stores(&self, workload: &ImportedWorkload) -> Vec<usize> {
         let needs = workload
             .fields
             .get("needs")

@@ -28,6 +28,8 @@ pub(super) struct FoundBackup {
 #[derive(Default)]
 pub(super) struct BackupFindings {
     pub backups: Vec<(BackupSubject, FoundBackup)>,
+    /// The PVCs that receive the output of backup jobs which hagen cannot evaluate.
+    pub destinations: BTreeSet<String>,
     /// The entries of `assessment.unread`.
     pub unread: BTreeSet<String>,
 }

@@ -1,10 +1,14 @@
 //! Imports the backups that CronJobs and Velero make of stores and claims. Each needs evidence that it holds that data.
 
+mod clues;
 mod cron_jobs;
 mod dump_targets;
 mod found;
 mod listed;
+mod longhorn;
+mod possible;
 mod subjects;
+mod unread;
 mod velero;
 
 use std::collections::BTreeSet;
@@ -16,12 +20,9 @@ use crate::import::draft::Draft;
 use crate::import::naming::unique_name;
 use crate::import::objects::NamespaceObjects;
 use crate::import::origins::Origin;
-use crate::import::unknown_objects::possible_subjects;
 use crate::knowledge::catalog::catalog;
-use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 use found::{BackupFindings, BackupSubject, FoundBackup};
-use subjects::BackupSubjects;
 
 const BACKUP_KINDS: [&str; 5] = [
     "Schedule",
@@ -31,13 +32,27 @@ const BACKUP_KINDS: [&str; 5] = [
     "OperatorConfiguration",
 ];
 
-pub(in crate::import) fn import_backups(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>) {
-    let mut found = BackupFindings::default();
-    cron_jobs::read_cron_jobs(objects, draft, &mut found);
-    velero::read_schedules(objects, draft, &mut found);
-    listed::read_listed(objects, draft, &mut found);
-    add_unlisted(objects, draft, &mut found);
-    add_unread(objects, draft, &mut found);
+pub(in crate::import) fn import_backups(namespaces: &[NamespaceObjects<'_>], drafts: &mut [Draft<'_>]) {
+    let mut candidates = unread::list_unread(namespaces[0].cluster);
+    let mut findings = Vec::new();
+    for (objects, draft) in namespaces.iter().zip(&*drafts) {
+        let mut found = BackupFindings::default();
+        candidates.extend(cron_jobs::read_cron_jobs(objects, draft, &mut found));
+        velero::read_schedules(objects, draft, &mut found);
+        longhorn::read_recurring_jobs(objects, draft, &mut found);
+        listed::read_listed(objects, draft, &mut found);
+        add_unlisted(objects, draft, &mut found);
+        findings.push(found);
+    }
+
+    // A job may save the data of another namespace, so all candidates must be known first.
+    for ((objects, draft), mut found) in namespaces.iter().zip(drafts).zip(findings) {
+        possible::add_possible(&candidates, objects, draft, &mut found);
+        write_findings(objects, draft, found);
+    }
+}
+
+fn write_findings(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>, mut found: BackupFindings) {
     draft.unread.append(&mut found.unread);
     mark_dump_claims(objects, draft, &found);
     // A claim takes one backup, and a store one from each object, so the best come first.
@@ -54,29 +69,13 @@ pub(in crate::import) fn import_backups(objects: &NamespaceObjects<'_>, draft: &
     });
     let mut seen = BTreeSet::new();
     for (subject, backup) in found.backups {
-        if seen.insert((subject.clone(), backup.object.kind.clone(), backup.object.name.clone())) {
+        // One object may keep its log in another place than its full backups.
+        let Origin { kind, name, .. } = &backup.object;
+        if seen.insert((subject.clone(), kind.clone(), name.clone(), backup.spec.point_in_time)) {
             match subject {
                 BackupSubject::Store(at) => add_to_store(draft, at, backup),
                 BackupSubject::Claim(name) => add_to_claim(draft, &name, backup),
             }
-        }
-    }
-}
-
-/// An object of an unknown kind may back up whatever it names.
-fn add_unread(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut BackupFindings) {
-    let subjects = std::cell::LazyCell::new(|| BackupSubjects::new(objects, draft));
-    for object in &objects.unknown {
-        let origin = Origin::new(object.text("kind"), object.text("metadata.name"), "");
-        let mut backup = FoundBackup {
-            object: origin,
-            ..FoundBackup::default()
-        };
-        backup.doubt("", "if it is a backup, add a row for its kind with `--catalog`");
-        for name in possible_subjects(object) {
-            found
-                .backups
-                .extend(subjects.named(name).map(|subject| (subject.clone(), backup.clone())));
         }
     }
 }
@@ -124,6 +123,7 @@ fn mark_dump_claims(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>, found
         .backups
         .iter()
         .filter_map(|(_, item)| item.spec.claim.as_ref())
+        .chain(&found.destinations)
         .filter(|item| !served.contains(*item))
     {
         draft.claim_protection.entry(claim.clone()).or_default().scratch = true;

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::found::BackupSubject;
-use crate::import::draft::Draft;
+use crate::blueprint::declared_stores::MemberVolume;
+use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::NamespaceObjects;
 use crate::import::stores::charts::server::StoreServer;
 use crate::import::stores::lasting_volumes::lasting_volumes;
@@ -22,7 +23,9 @@ pub(super) struct DataClaim<'a> {
 #[derive(Default)]
 pub(super) struct BackupSubjects<'a> {
     /// By the name in Kubernetes. Of a StatefulSet's claims, only the first is listed.
-    pub claims: BTreeMap<String, DataClaim<'a>>,
+    claims: BTreeMap<String, DataClaim<'a>>,
+    /// The further subjects of those claims, as when an application and its database share one.
+    shared: Vec<(String, DataClaim<'a>)>,
     /// By the name of their workload or custom resource.
     pub owners: BTreeMap<&'a str, BTreeSet<BackupSubject>>,
 }
@@ -52,6 +55,7 @@ impl<'a> BackupSubjects<'a> {
                     );
                 }
             }
+            all.add_operator_claim(at, store);
         }
         for (service, workload) in draft
             .services
@@ -81,7 +85,7 @@ impl<'a> BackupSubjects<'a> {
                     .map_or(BackupSubject::Claim(key), BackupSubject::Store);
                 let is_whole = (!is_template || is_single || is_copy) && of_store.is_none_or(|data| data.len() == 1);
                 all.owners.entry(&workload.name).or_default().insert(subject.clone());
-                all.claims.insert(
+                all.add_claim(
                     name,
                     DataClaim {
                         subject,
@@ -94,12 +98,37 @@ impl<'a> BackupSubjects<'a> {
         all
     }
 
-    /// The subjects that a claim, a workload or a store of this name belongs to.
-    pub(super) fn named(&self, name: &str) -> impl Iterator<Item = &BackupSubject> {
-        self.owners
-            .get(name)
-            .into_iter()
-            .flatten()
-            .chain(self.claims.get(name).map(|claim| &claim.subject))
+    /// Each claim by its name, once for each subject that keeps data on it.
+    pub(super) fn all_claims(&self) -> impl Iterator<Item = (&String, &DataClaim<'a>)> {
+        self.claims
+            .iter()
+            .chain(self.shared.iter().map(|(name, claim)| (name, claim)))
+    }
+
+    fn add_claim(&mut self, name: String, claim: DataClaim<'a>) {
+        let subject = claim.subject.clone();
+        let earlier = self.claims.insert(name.clone(), claim);
+        if let Some(earlier) = earlier.filter(|earlier| earlier.subject != subject) {
+            self.shared.push((name, earlier));
+        }
+    }
+
+    /// Manifests lack the PVCs that an operator creates, yet a tool that saves all PVCs will find them. The stand-in
+    /// has the name that CloudNativePG gives to its first PVC.
+    fn add_operator_claim(&mut self, at: usize, store: &ImportedStore) {
+        let subject = BackupSubject::Store(at);
+        let has_volume = store.spec.services.is_empty() && store.spec.volume != Some(MemberVolume::Pod);
+        if let Some(name) = &store.object
+            && has_volume
+            && !store.pod_labels.is_empty()
+            && self.claims.values().all(|claim| claim.subject != subject)
+        {
+            let claim = DataClaim {
+                subject,
+                object: &Value::Null,
+                is_whole: false,
+            };
+            self.claims.insert(format!("{name}-1"), claim);
+        }
     }
 }

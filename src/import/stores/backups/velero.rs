@@ -27,6 +27,7 @@ use crate::scan::stores::velero::{
 
 /// Velero's default `ttl`.
 const DEFAULT_TTL: &str = "720h";
+const RESOURCE_POLICY: &str = "spec.template.resourcePolicy";
 const FILE_COPIES: &str = "spec.template.defaultVolumesToFsBackup";
 
 /// A volume as Velero sees it.
@@ -138,12 +139,12 @@ pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
         .iter()
         .filter(|schedule| schedule.covers(objects.namespace))
     {
-        if schedule.object.node.at("spec.template.resourcePolicy").is_set() {
+        let has_policy = schedule.object.node.at(RESOURCE_POLICY).is_set();
+        if has_policy {
             let name = schedule.object.name();
             found.unread.insert(format!(
                 "Schedule {name} is not counted as a backup: its resourcePolicy was not read"
             ));
-            continue;
         }
         let reader = ScheduleReader { objects, schedule };
         let common = reader.read_backup(draft);
@@ -152,6 +153,11 @@ pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
             let mut backup = common.clone();
             match volumes.iter().map(|volume| reader.coverage(volume)).min() {
                 None | Some(VolumeCoverage::Unselected) => continue,
+                // The policy overrides the other settings: it may skip a volume, or save one that they leave out.
+                Some(_) if has_policy => backup.doubt(
+                    RESOURCE_POLICY,
+                    "if this policy does not skip the volume, set the backup's `maxAge` in an overlay",
+                ),
                 Some(VolumeCoverage::NoData) => backup.reject(
                     "it saves the objects, but not the data of this volume",
                     FILE_COPIES,

@@ -8,6 +8,9 @@ use crate::knowledge::redis_clients::AdvisedTopology;
 use crate::kubernetes::kinds::pod_field;
 
 const WITH_SENTINELS: &str = "run it with replicas and 3 Sentinels, in different zones";
+/// A single server loses no writes in a crash, but a failover can. The manifests do not show the write concern.
+const WITH_MAJORITY_WRITES: &str = "run replicated instances in 3 zones, write with `w: majority`, and then set its \
+    `replication: sync` in an overlay";
 
 /// More pods alone do not help a store that does not fail over. `assess` replaces the advice for a PostgreSQL
 /// that it can migrate, because that advice depends on the objectives and on the overlays.
@@ -23,7 +26,8 @@ fn redundancy_advice(group: &ServerGroup<'_>) -> String {
         EngineFamily::Redis if run_by == Some(RunBy::RedisCluster) => "give each shard a replica in another zone",
         EngineFamily::Redis if run_by == Some(RunBy::Sentinel) => WITH_SENTINELS,
         EngineFamily::Redis => return AdvisedTopology::Sentinel.advise(WITH_SENTINELS),
-        EngineFamily::Mysql | EngineFamily::Mongo | EngineFamily::Other => "run replicated instances in 3 zones",
+        EngineFamily::Mongo => WITH_MAJORITY_WRITES,
+        EngineFamily::Mysql | EngineFamily::Other => "run replicated instances in 3 zones",
     };
     usual.to_owned()
 }

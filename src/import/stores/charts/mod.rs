@@ -175,6 +175,13 @@ fn record_origins(origins: &mut Origins, name: &str, group: &ServerGroup<'_>) {
         return;
     };
     origins.add(path!["services", service, "replicas", "min"], redundancy.clone());
+    // An autoscaler would add servers without the data.
+    let larger = group
+        .writer
+        .main
+        .origin("resources")
+        .advice("size the pods for twice the load");
+    origins.add(path!["services", service, "replicas", "max"], larger);
     // The store has a finding of its own for a missing backup.
     for claim in group
         .members()

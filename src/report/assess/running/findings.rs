@@ -13,12 +13,15 @@ use crate::assess::constants;
 use crate::assess::derivation::Actor;
 use crate::assess::members::count_members;
 use crate::assess::requirement::{RecoveryResource, RequirementStatus};
-use crate::assess::scenarios::{BAD_DEPLOYMENT, DATA_CORRUPTION, NODE_LOSS, PROCESS_HANG, ZONE_LOSS};
+use crate::assess::scenarios::{
+    BAD_DEPLOYMENT, DATA_CORRUPTION, NODE_LOSS, OVERLOAD, PROCESS_HANG, ZONE_LOSS, separating_field,
+};
 use crate::assess::time::Bound;
 use crate::blueprint::declared_stores::FailoverMode;
-use crate::blueprint::declared_stores::MemberVolume;
+use crate::blueprint::declared_stores::{MemberVolume, SpreadRule};
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::document::Path;
+use crate::plan::pod_profile::PodDomain;
 use crate::report::assess::fix_candidate::Consequence;
 use crate::report::assess::words;
 use crate::verdict::model::{Scenario, Verdict};
@@ -100,19 +103,35 @@ impl<'a> FindingWriter<'a> {
         let service = ItemRef::service_name(item).and_then(|name| self.blueprint.service(name));
         let store = ItemRef::store_name(self.owner(item));
         let store = store.and_then(|name| Some((crate::path!["stores", name], self.blueprint.declared_store(name)?)));
-        match (service.map(|service| service.spec.replicas.min), store) {
-            (_, Some((at, store)))
-                if store.volume == Some(MemberVolume::Pod) && !store.cache && !store.replicates() =>
-            {
-                at.key("volume")
-            }
-            (Some(2..), _) => at
-                .key("spread")
-                .key(if scenario == NODE_LOSS.id { "node" } else { "zone" }),
+        if let Some((at, store)) = &store
+            && store.volume == Some(MemberVolume::Pod)
+            && !store.cache
+            && !store.replicates()
+        {
+            return at.key("volume");
+        }
+        if scenario == OVERLOAD.id && service.is_some() {
+            return at.key("replicas").key("max");
+        }
+        let domain = if scenario == NODE_LOSS.id {
+            PodDomain::Node
+        } else {
+            PodDomain::Zone
+        };
+        if let Some(field) = service.and_then(|service| separating_field(self.blueprint, service, domain)) {
+            return field;
+        }
+        match (service, store) {
             (None, Some((at, store)))
                 if store.failover.mode == Some(FailoverMode::Manual) && store.members > Some(1) =>
             {
                 at.key("failover").key("mode")
+            }
+            // Two instances that are apart already need a third.
+            (None, Some((at, store)))
+                if store.members == Some(2) && store.spread.zones == Some(SpreadRule::Required) =>
+            {
+                at.key("members")
             }
             (None, Some((at, store))) if count_members(self.blueprint, store) > Some(1) => at.key("spread"),
             (_, Some((at, _))) => at.key("members"),

@@ -7,8 +7,8 @@ use serde::Serialize;
 
 use super::objects::{ObjectNames, SourceField, bare_name};
 use super::points::name_items;
-use crate::assess::members::count_members;
-use crate::blueprint::declared_stores::{DeclaredBackup, DeclaredStore, FailoverMode, ReplicationMode};
+use crate::assess::members::{count_members, count_replicas};
+use crate::blueprint::declared_stores::{DeclaredBackup, DeclaredStore, FailoverMode, ReplicationMode, UNREAD_BACKUP};
 use crate::blueprint::{Blueprint, ItemRef, Service};
 use crate::path;
 use crate::plan::pod_volumes::pod_volumes;
@@ -26,6 +26,9 @@ pub(super) struct RecognisedStore {
     pub members: Option<u32>,
     pub replication: String,
     pub backups: String,
+    /// The same for the text report, which names the object instead of the key `unread`.
+    #[serde(skip)]
+    shown_backups: String,
     /// The workloads that call it directly.
     pub callers: Vec<String>,
     pub object: Option<SourceField>,
@@ -76,18 +79,22 @@ fn describe_backup(name: &str, backup: &DeclaredBackup) -> String {
     }
 }
 
+fn show_backup(name: &str, backup: &DeclaredBackup, store: Option<&SourceField>) -> String {
+    match store {
+        Some(store) if name == UNREAD_BACKUP && backup.max_age.is_none() => format!("hagen cannot tell from {store}"),
+        Some(_) | None => describe_backup(name, backup),
+    }
+}
+
 /// The backup of each volume that keeps data, or `None` for a volume without one.
 fn volume_backups(blueprint: &Blueprint, service: &Service) -> Vec<Option<String>> {
     let volumes = pod_volumes(blueprint, service)
         .into_iter()
         .filter(|volume| !volume.claim.scratch);
     volumes
-        .map(|it| {
-            Some(format!(
-                "volume {} (≤ {:#} old)",
-                it.name,
-                it.claim.backup.as_ref()?.max_age?
-            ))
+        .map(|volume| match volume.claim.backup.as_ref()?.max_age {
+            Some(age) => Some(format!("volume {} (≤ {age:#} old)", volume.name)),
+            None => Some(format!("volume {} (age unknown)", volume.name)),
         })
         .collect()
 }
@@ -97,7 +104,7 @@ fn join_backups(found: impl Iterator<Item = String>, otherwise: &str) -> String 
     if found.is_empty() {
         otherwise.to_owned()
     } else {
-        words::list_items(&found)
+        found.join(", ")
     }
 }
 
@@ -135,10 +142,15 @@ pub(super) fn list_stores(
                 .map(|service| ItemRef::Service(&service.name).to_string()),
         );
         let members = count_members(blueprint, store);
+        let object = names.locate(&path!["stores", name]);
         let own = store
             .backups
             .iter()
             .map(|(name, backup)| describe_backup(name.as_str(), backup));
+        let shown = store
+            .backups
+            .iter()
+            .map(|(name, backup)| show_backup(name.as_str(), backup, object.as_ref()));
         let of_volumes = services
             .iter()
             .flat_map(|service| volume_backups(blueprint, service))
@@ -156,9 +168,10 @@ pub(super) fn list_stores(
             engine: store.engine.clone(),
             members,
             replication: describe_replication(store, members) + &shards.unwrap_or_default(),
+            shown_backups: join_backups(shown.chain(of_volumes.clone()), otherwise),
             backups: join_backups(own.chain(of_volumes), otherwise),
             callers: callers_of(&items),
-            object: names.locate(&path!["stores", name]),
+            object,
             item: items.swap_remove(0),
         });
     }
@@ -166,11 +179,13 @@ pub(super) fn list_stores(
         let backups = volume_backups(blueprint, service);
         let item = ItemRef::Service(&service.name).to_string();
         if !backups.is_empty() {
+            let backups = join_backups(backups.into_iter().flatten(), NONE_FOUND);
             all.push(RecognisedStore {
                 engine: None,
-                members: Some(service.spec.replicas.min),
+                members: count_replicas(blueprint, service),
                 replication: "unknown".to_owned(),
-                backups: join_backups(backups.into_iter().flatten(), NONE_FOUND),
+                shown_backups: backups.clone(),
+                backups,
                 callers: callers_of(std::slice::from_ref(&item)),
                 object: names.locate(&path!["services", &service.name]),
                 item,
@@ -194,7 +209,9 @@ impl RecognisedStore {
             name_items(&self.callers)
         };
         let Self {
-            replication, backups, ..
+            replication,
+            shown_backups: backups,
+            ..
         } = self;
         format!("{name} ({engine}, {members}). Replication: {replication}. Backups: {backups}. Clients: {callers}.")
     }

@@ -33,9 +33,13 @@ pub(super) struct SourceField {
     /// Such as `StatefulSet`, `Terraform resource` or `Overlay`.
     pub kind: String,
     pub name: String,
+    /// Null if the object names none.
+    pub namespace: Option<String>,
     /// Such as `spec.replicas`. Null for the whole object.
     pub field: Option<String>,
     pub helm_release: Option<String>,
+    /// With `--build`, the object of Flux or Argo CD that deploys it, such as `Kustomization flux-system/apps`.
+    pub deployer: Option<String>,
     /// Null for a live object.
     pub file: Option<String>,
     /// The line of the field, or of the nearest mapping into which it belongs.
@@ -44,12 +48,14 @@ pub(super) struct SourceField {
 
 impl From<&LocatedOrigin> for SourceField {
     fn from(found: &LocatedOrigin) -> Self {
-        let (file, line) = found.position.clone().unzip();
+        let (file, line) = found.position().cloned().unzip();
         Self {
             kind: found.origin.kind.clone(),
             name: found.origin.name.clone(),
+            namespace: found.namespace.clone(),
             field: Some(found.origin.field.clone()).filter(|field| !field.is_empty()),
             helm_release: found.release.clone(),
+            deployer: found.deployer().map(str::to_owned),
             file,
             line,
         }
@@ -65,7 +71,8 @@ impl SourceField {
             .as_ref()
             .zip(self.line)
             .map(|(file, line)| format!("{file}:{line}"));
-        let parts = Vec::from_iter(release.into_iter().chain(line));
+        let deployer = self.deployer.as_ref().map(|name| format!("deployed by {name}"));
+        let parts = Vec::from_iter(deployer.or(release).into_iter().chain(line));
         if parts.is_empty() {
             String::new()
         } else {
@@ -123,8 +130,10 @@ impl ObjectNames<'_> {
         Some(SourceField {
             kind: "Overlay".to_owned(),
             name: source.name.clone(),
+            namespace: None,
             field: Some(at.to_string()),
             helm_release: None,
+            deployer: None,
             file: Some(source.name.clone()),
             line: Some(source.position(span.start).line),
         })

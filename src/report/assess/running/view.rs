@@ -11,10 +11,11 @@ use super::points::{self, ScenarioFindings};
 use crate::assess::requirement::RequirementStatus;
 use crate::assess::scenarios::ALL;
 use crate::blueprint::{Blueprint, ItemRef};
-use crate::import::Imported;
+use crate::import::{BuildNotes, Imported};
 use crate::plan::targets::ScenarioKey;
 use crate::report::assess::blocks::ReportBlock;
 use crate::report::assess::fix_candidate::FixCandidate;
+use crate::report::assess::long_lists::group_long_list;
 use crate::report::assess::migrations::AdvisedMigration;
 use crate::report::assess::summary::{self, AssessmentSummary};
 use crate::report::assess::{availability, words};
@@ -34,6 +35,7 @@ pub(crate) struct RunningView {
     migrations: Vec<AdvisedMigration>,
     stores: Vec<RecognisedStore>,
     dependencies: Vec<RecognisedCall>,
+    build: BuildNotes,
     /// An overlay with a blank for each fact that the objects do not show. Empty if none is missing.
     overlay: String,
     #[serde(skip)]
@@ -55,15 +57,20 @@ fn is_covered(blueprint: &Blueprint, scenario: &Scenario) -> bool {
         || matches!(key, Some(ScenarioKey::Released(key)) if crate::verdict::is_covered(blueprint, key, primary))
 }
 
-fn list_assumptions<'a>(scenarios: impl Iterator<Item = &'a Scenario>, names: ObjectNames<'_>) -> Vec<String> {
-    let needs = scenarios
+fn list_assumptions(assessment: &Assessment, names: ObjectNames<'_>) -> Vec<String> {
+    let needs = assessment
+        .scenarios
+        .iter()
         .flat_map(Scenario::figures)
         .flat_map(|figure| figure.derivation.requirements());
     let mut assumed = Vec::from_iter(needs.filter(|need| need.status == RequirementStatus::Assumed));
     // Those about the whole system have the shortest paths, and come first.
     assumed.sort_by_key(|need| need.at.steps().len());
-    let reasons = words::unique(assumed.into_iter().map(|need| need.reason.as_str()));
-    reasons.into_iter().map(|reason| names.reword(reason)).collect()
+    let reasons = words::unique(assumed.into_iter().map(|need| need.reason.clone()));
+    group_long_list(reasons, &assessment.items)
+        .iter()
+        .map(|reason| names.reword(reason))
+        .collect()
 }
 
 impl RunningView {
@@ -95,6 +102,7 @@ impl RunningView {
             migrations: migrations.to_vec(),
             stores: inventory::list_stores(blueprint, names, &dependencies),
             dependencies,
+            build: imported.build.clone(),
             overlay: overlay::overlay_lines(&blanks)
                 .into_iter()
                 .map(|line| line + "\n")
@@ -137,7 +145,13 @@ impl RunningView {
     }
 
     fn detail_blocks(&self, assessment: &Assessment, names: ObjectNames<'_>) -> Vec<ReportBlock> {
-        let assumed = list_assumptions(assessment.scenarios.iter(), names);
+        let of_build = self
+            .build
+            .assumptions
+            .iter()
+            .map(|it| format!("{}:{}: {}", it.file, it.line, it.text));
+        let mut assumed = group_long_list(of_build.collect(), &[]);
+        assumed.extend(list_assumptions(assessment, names));
         let unjudged = Vec::from_iter(summary::list_unjudged(assessment).iter().map(|line| names.reword(line)));
         let stores = Vec::from_iter(self.stores.iter().map(RecognisedStore::describe));
         let calls = self.dependencies.iter().map(RecognisedCall::describe);

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::components::{DataKind, ScreenComponent};
+use super::components::{BackupConcern, DataKind, ScreenComponent};
 use crate::assess::scenarios::{DATA_CORRUPTION, NODE_LOSS, REGION_LOSS, ZONE_LOSS};
 use crate::assess::time::Bound;
 use crate::report::assess::blocks::{ReportBlock, VerdictCell, cell_texts};
@@ -23,7 +23,20 @@ const MAX_STATEFUL: usize = 8;
 /// If there are more workloads without data than this, they all share one row.
 const MAX_STATELESS: usize = 4;
 
+/// The rows for data in a large system.
+const MAX_GROUPED_ROWS: usize = 12;
+
+/// Each concern's share of [`MAX_GROUPED_ROWS`].
+const fn reserved_rows(concern: BackupConcern) -> usize {
+    match concern {
+        BackupConcern::Missing => 5,
+        BackupConcern::Unknown | BackupConcern::Present => 3,
+        BackupConcern::NoDurableData => 1,
+    }
+}
+
 /// A component with its results.
+#[derive(Clone)]
 struct BoardEntry<'a> {
     component: &'a ScreenComponent,
     /// Each row with the id of its scenario.
@@ -49,6 +62,52 @@ pub(super) struct VerdictBoard<'a> {
     stateful: Vec<BoardEntry<'a>>,
     stateless: Vec<BoardEntry<'a>>,
     columns: Vec<(&'static str, &'static str)>,
+    /// Whether it is a running system with too much data for a row each, so that rows are grouped by backup and type.
+    pub is_large: bool,
+}
+
+/// Shares out the rows of one concern: one for each component, or else for each type, and the last for the rest.
+fn group_entries<'a>(entries: &[BoardEntry<'a>], limit: usize) -> Vec<Vec<BoardEntry<'a>>> {
+    if entries.len() <= limit {
+        return entries.chunks(1).map(<[_]>::to_vec).collect();
+    }
+
+    let mut groups = words::group_by(entries.iter().cloned(), |entry| &entry.component.type_name);
+    if groups.len() > limit {
+        let rest = groups.split_off(limit - 1).concat();
+        groups.push(rest);
+    }
+    groups
+}
+
+/// The components of each row. The rows that one concern does not need go to the most urgent of the others.
+fn group_by_concern<'a>(sorted: &[BoardEntry<'a>]) -> Vec<Vec<BoardEntry<'a>>> {
+    let concerns = Vec::from_iter(sorted.chunk_by(|a, b| a.component.backup == b.component.backup));
+    let mut groups = Vec::new();
+    for (at, entries) in concerns.iter().enumerate() {
+        let later = concerns[at + 1..].iter();
+        let reserved: usize = later
+            .map(|it| reserved_rows(it[0].component.backup).min(it.len()))
+            .sum();
+        groups.extend(group_entries(entries, MAX_GROUPED_ROWS - groups.len() - reserved));
+    }
+    groups
+}
+
+/// The text that all components have in a column.
+fn common_cell(entries: &[BoardEntry<'_>], text: fn(&ScreenComponent) -> &str) -> VerdictCell {
+    match words::unique(entries.iter().map(|entry| text(entry.component)))[..] {
+        [only] => VerdictCell::plain(only),
+        _ => VerdictCell::plain("various"),
+    }
+}
+
+/// Like [`affected_share`], but it also counts the results without an objective, such as DATA LOSS.
+fn matching_share(entries: &[BoardEntry<'_>], scenario: &str, cell: &VerdictCell) -> Option<String> {
+    let own_cells = entries.chunks(1).map(|entry| worst_cell(entry, scenario, false));
+    let affected = own_cells.filter(|own| own.text == cell.text).count();
+    let is_partial = cell.tone >= Some(Standing::Accepted) && affected < entries.len();
+    is_partial.then(|| format!(" ({affected}/{})", entries.len()))
 }
 
 /// For a shared cell that does not pass: how many of its components have that verdict, unless all of them do.
@@ -113,7 +172,7 @@ fn worst_cell(entries: &[BoardEntry<'_>], scenario: &str, has_times: bool) -> Ve
 }
 
 impl<'a> VerdictBoard<'a> {
-    pub(super) fn new(assessment: &'a Assessment, components: &'a [ScreenComponent]) -> Self {
+    pub(super) fn new(assessment: &'a Assessment, components: &'a [ScreenComponent], is_running: bool) -> Self {
         let mut rows_by_item = BTreeMap::<&String, Vec<_>>::new();
         for scenario in &assessment.scenarios {
             for row in &scenario.rows {
@@ -132,9 +191,16 @@ impl<'a> VerdictBoard<'a> {
             });
         }
         entries.sort_by_cached_key(|entry| (Reverse(entry.worst_standing()), entry.component.data));
-        let (stateless, stateful) = entries
+        let (stateless, mut stateful): (Vec<_>, Vec<_>) = entries
             .into_iter()
             .partition(|entry| entry.component.data == DataKind::Stateless);
+
+        // Without the restore, as in `--solve node-loss`, nothing is known about the backups.
+        let has_restore = assessment.scenarios.iter().any(|it| it.id == DATA_CORRUPTION.id);
+        let is_large = is_running && has_restore && stateful.len() > MAX_STATEFUL + 1;
+        if is_large {
+            stateful.sort_by_key(|entry| entry.component.urgency());
+        }
 
         let columns = assessment
             .scenarios
@@ -146,6 +212,7 @@ impl<'a> VerdictBoard<'a> {
             stateful,
             stateless,
             columns: columns.collect(),
+            is_large,
         }
     }
 
@@ -174,7 +241,12 @@ impl<'a> VerdictBoard<'a> {
         let mut cells = Vec::new();
         for (scenario, _) in &self.columns {
             let mut cell = worst_cell(entries, scenario, has_times);
-            cell.text.extend(affected_share(entries, scenario));
+            let share = if self.is_large {
+                matching_share(entries, scenario, &cell)
+            } else {
+                affected_share(entries, scenario)
+            };
+            cell.text.extend(share);
             cells.push(cell);
         }
         cells
@@ -197,6 +269,26 @@ impl<'a> VerdictBoard<'a> {
         cells
     }
 
+    fn group_row(&self, entries: &[BoardEntry<'_>], has_times: bool) -> Vec<VerdictCell> {
+        if let [entry] = entries {
+            return self.component_row(entry, has_times);
+        }
+
+        let noun = if entries.iter().all(|entry| entry.component.is_datastore) {
+            "datastores"
+        } else {
+            "with data"
+        };
+        let mut cells = vec![
+            VerdictCell::plain(&format!("{} {noun}", entries.len())),
+            common_cell(entries, |component| &component.type_name),
+            common_cell(entries, |component| &component.replicas),
+        ];
+        cells.extend(self.verdict_cells(entries, has_times));
+        cells.push(common_cell(entries, |component| &component.last_backup));
+        cells
+    }
+
     /// The head and the rows. With `is_complete`, every component with data has a row of its own.
     fn table_rows(&self, is_complete: bool, has_times: bool) -> Vec<Vec<VerdictCell>> {
         let mut titles = vec!["NAME", "TYPE", "REPLICAS"];
@@ -208,14 +300,14 @@ impl<'a> VerdictBoard<'a> {
         }
 
         // A shared row for a single component would save no line.
-        let named_count = if is_complete || self.stateful.len() <= MAX_STATEFUL + 1 {
-            self.stateful.len()
+        if is_complete || self.stateful.len() <= MAX_STATEFUL + 1 {
+            rows.extend(self.stateful.iter().map(|entry| self.component_row(entry, has_times)));
+        } else if self.is_large {
+            let groups = group_by_concern(&self.stateful).into_iter();
+            rows.extend(groups.map(|entries| self.group_row(&entries, has_times)));
         } else {
-            MAX_STATEFUL
-        };
-        let (named, rest) = self.stateful.split_at(named_count);
-        rows.extend(named.iter().map(|entry| self.component_row(entry, has_times)));
-        if !rest.is_empty() {
+            let (named, rest) = self.stateful.split_at(MAX_STATEFUL);
+            rows.extend(named.iter().map(|entry| self.component_row(entry, has_times)));
             rows.push(self.shared_row("more with data", rest, has_times));
         }
 

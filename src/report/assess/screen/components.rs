@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::assess::members::count_members;
+use crate::assess::members::{count_members, count_replicas};
 use crate::assess::requirement::RequirementStatus;
 use crate::assess::scenarios::DATA_CORRUPTION;
 use crate::assess::time::{Bound, Millis};
@@ -42,6 +42,28 @@ impl DataKind {
     }
 }
 
+/// How urgently a component's backup needs attention. It orders and groups the rows of a large system.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum BackupConcern {
+    /// There is no backup, or none that can be restored.
+    Missing,
+    Unknown,
+    Present,
+    NoDurableData,
+}
+
+impl BackupConcern {
+    /// `loss` is that of a restore from the best backup.
+    fn new(data: DataKind, loss: Option<&Figure>) -> Self {
+        match loss.map(|loss| loss.derivation.time.bound) {
+            _ if !data.is_durable() => Self::NoDurableData,
+            Some(Bound::Unbounded) => Self::Missing,
+            Some(Bound::Unknown) | None => Self::Unknown,
+            Some(Bound::Known) => Self::Present,
+        }
+    }
+}
+
 /// A datastore or a workload.
 pub(super) struct ScreenComponent {
     pub name: String,
@@ -56,6 +78,14 @@ pub(super) struct ScreenComponent {
     pub lacks_volume: bool,
     pub replicas: String,
     pub last_backup: String,
+    pub backup: BackupConcern,
+}
+
+impl ScreenComponent {
+    /// The lowest comes first in a large system.
+    pub(super) const fn urgency(&self) -> (BackupConcern, DataKind, bool) {
+        (self.backup, self.data, !self.is_datastore)
+    }
 }
 
 pub(super) fn list_components(
@@ -86,6 +116,7 @@ pub(super) fn list_components(
         if let Some(loss) = restores.get(item) {
             component.last_backup = describe_backup(loss, origins);
         }
+        component.backup = BackupConcern::new(component.data, restores.get(item).copied());
         if origins.is_some() {
             component.name = bare_name(&component.name).to_owned();
         }
@@ -115,6 +146,7 @@ fn describe_item(blueprint: &Blueprint, item: &str) -> Option<ScreenComponent> {
         lacks_volume: false,
         replicas: designed_replicas(blueprint, item),
         last_backup: "-".to_owned(),
+        backup: BackupConcern::Unknown,
     })
 }
 
@@ -170,6 +202,7 @@ fn describe_declared_store(blueprint: &Blueprint, name: &str, store: &DeclaredSt
         lacks_volume: store.volume == Some(MemberVolume::Pod),
         replicas: declared_replicas(blueprint, store),
         last_backup: "-".to_owned(),
+        backup: BackupConcern::Unknown,
     }
 }
 
@@ -217,7 +250,7 @@ fn workload_replicas(blueprint: &Blueprint, name: &str) -> String {
     if kind == Some(WorkloadKind::DaemonSet) {
         "per node".to_owned()
     } else {
-        service.spec.replicas.min.to_string()
+        count_replicas(blueprint, service).map_or_else(|| "unknown".to_owned(), |count| count.to_string())
     }
 }
 

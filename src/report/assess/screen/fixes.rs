@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::components::{DataKind, ScreenComponent};
+use super::components::{BackupConcern, DataKind, ScreenComponent};
 use crate::assess::scenarios::{DATA_CORRUPTION, NODE_LOSS, REGION_LOSS, ZONE_LOSS};
 use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::report::assess::blocks::ReportFix;
@@ -68,6 +68,7 @@ struct RankedFix<'a> {
     is_datastore: bool,
     /// Whether the fix gives a volume to a datastore that has none.
     adds_volume: bool,
+    has_unknown_backup: bool,
 }
 
 /// The components that the fixes so far have named.
@@ -83,6 +84,7 @@ impl<'a> RankedFix<'a> {
         let mut data = DataKind::Stateless;
         let mut is_datastore = false;
         let mut lacks_volume = false;
+        let mut has_unknown_backup = false;
         for item in &candidate.items {
             // An external service or a part of the platform has no row in the table.
             let Some(component) = by_item.get(item.as_str()) else {
@@ -93,6 +95,7 @@ impl<'a> RankedFix<'a> {
             data = data.min(component.data);
             is_datastore |= component.is_datastore;
             lacks_volume |= component.lacks_volume;
+            has_unknown_backup |= component.backup == BackupConcern::Unknown;
         }
 
         // A datastore without a volume loses its data whenever its pod is replaced. The volume is therefore its first
@@ -111,6 +114,7 @@ impl<'a> RankedFix<'a> {
             data,
             is_datastore,
             adds_volume,
+            has_unknown_backup,
         })
     }
 
@@ -192,6 +196,11 @@ impl<'a> RankedFix<'a> {
 
         let (label, tone) = match (candidate.standing, candidate.consequence) {
             (Standing::NoTarget, Consequence::LostData) => ("DATA LOSS", Standing::Fails),
+            (Standing::NoTarget, Consequence::LostWrites)
+                if self.has_unknown_backup && candidate.scenario == DATA_CORRUPTION.id =>
+            {
+                ("UNKNOWN", Standing::Unknown)
+            }
             (Standing::NoTarget, Consequence::LostWrites) => ("LOST WRITES", Standing::NoTarget),
             (Standing::NoTarget, Consequence::Outage) => ("OUTAGE", Standing::NoTarget),
             (standing, _) => (words::verdict_label(standing, false), standing),
@@ -201,6 +210,7 @@ impl<'a> RankedFix<'a> {
             tone,
             anchor: candidate.scenario,
             title: candidate.title,
+            items: candidate.items.clone(),
             problem: candidate.problem.clone(),
             advice,
             location: candidate.location.clone(),

@@ -3,8 +3,11 @@
 use std::collections::BTreeSet;
 
 use crate::assess::time::Millis;
+use crate::import::Imported;
 use crate::verdict::model::{Assessment, Figure, Scenario, Verdict};
 use crate::verdict::standing::Standing;
+
+const UNREAD_INPUT: &str = "some input was not read";
 
 /// Completes "`count` scenarios …".
 const fn predicate(standing: Standing, count: usize) -> &'static str {
@@ -105,10 +108,17 @@ fn describe_gap(assessment: &Assessment) -> Option<String> {
 }
 
 /// Returns the headline and the standing whose colour it has. It is green only if nothing restricts the pass.
-pub(super) fn choose_headline(assessment: &Assessment) -> (Standing, String) {
+pub(super) fn choose_headline(assessment: &Assessment, imported: Option<&Imported>) -> (Standing, String) {
+    // An overlay may have emptied the list.
+    let lacks_input = !assessment.unread.is_empty() && imported.is_some_and(Imported::has_gaps);
+    let ending = if lacks_input {
+        format!("; {UNREAD_INPUT}")
+    } else {
+        String::new()
+    };
     let standing = assessment.standing();
     if standing == Standing::NoTarget {
-        return (standing, "no scenario has an objective".to_owned());
+        return (standing, format!("no scenario has an objective{ending}"));
     }
 
     // A missed budget comes first, or the headline of a failed run could begin with "all scenarios pass".
@@ -119,7 +129,11 @@ pub(super) fn choose_headline(assessment: &Assessment) -> (Standing, String) {
         (None, None) => "the expected downtime is within the error budget".to_owned(),
     };
     if standing >= Standing::Unknown {
-        return (standing, text);
+        return (standing, text + &ending);
+    }
+    // This goes before the other gaps, because it may be their cause.
+    if lacks_input {
+        return (Standing::Unknown, format!("{text}, but {UNREAD_INPUT}"));
     }
     if let Some(gap) = describe_gap(assessment) {
         return (Standing::Unknown, format!("{text}, but {gap}"));

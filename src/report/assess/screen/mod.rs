@@ -4,8 +4,10 @@ mod board;
 mod components;
 mod conditions;
 mod fixes;
+mod gaps;
 mod headline;
 mod notes;
+mod overview;
 mod site;
 
 use super::availability;
@@ -47,6 +49,7 @@ struct ScreenParts<'a> {
     assessment: &'a Assessment,
     blueprint: &'a Blueprint,
     components: &'a [ScreenComponent],
+    imported: Option<&'a Imported>,
     board: VerdictBoard<'a>,
     conditions: Vec<RowCondition<'a>>,
     /// The notes that every layout has under the table.
@@ -58,9 +61,9 @@ impl<'a> ScreenParts<'a> {
         assessment: &'a Assessment,
         blueprint: &'a Blueprint,
         components: &'a [ScreenComponent],
-        imported: Option<&Imported>,
+        imported: Option<&'a Imported>,
     ) -> Self {
-        let board = VerdictBoard::new(assessment, components);
+        let board = VerdictBoard::new(assessment, components, imported.is_some());
         let shown = assessment
             .scenarios
             .iter()
@@ -79,6 +82,7 @@ impl<'a> ScreenParts<'a> {
             assessment,
             blueprint,
             components,
+            imported,
             board,
             conditions,
             notes,
@@ -95,6 +99,13 @@ impl<'a> ScreenParts<'a> {
         [conditions::condition_lines(&self.conditions), self.notes.clone()].concat()
     }
 
+    /// The table, below the overview of a large system.
+    fn opening_blocks(&self, table: ReportBlock) -> Vec<ReportBlock> {
+        let large = self.imported.filter(|_| self.board.is_large);
+        let overview = large.map(|imported| overview::describe_system(self.assessment, self.components, imported));
+        overview.into_iter().chain([table]).collect()
+    }
+
     fn short_blocks(&self, candidates: Vec<FixCandidate>) -> Vec<ReportBlock> {
         let assessment = self.assessment;
         let fixes = self.first_fixes(candidates);
@@ -106,13 +117,23 @@ impl<'a> ScreenParts<'a> {
         if fixes.iter().all(|fix| fix.tone != Standing::Unknown) {
             remarks.extend(notes::missing_facts(assessment));
         }
-        remarks.extend(notes::name_unchecked(assessment));
+        let gaps = self.imported.map(|imported| gaps::gap_blocks(assessment, imported));
+        let gaps = gaps.unwrap_or_default();
+        remarks.extend(notes::name_unchecked(assessment, !gaps.is_empty()));
 
-        let mut blocks = vec![self.board.terminal_table(false)];
+        let mut blocks = self.opening_blocks(self.board.terminal_table(false));
         blocks.extend(self.board.region_table());
-        blocks.push(ReportBlock::List(remarks));
-        blocks.push(ReportBlock::Fixes(fixes));
-        blocks.push(ReportBlock::Text(notes::count_limits(assessment)));
+        if self.board.is_large {
+            // Its many conditions would push the fixes off the screen.
+            let legend = "A shared row shows its worst result. `--verbose` gives each datastore a row.";
+            blocks.extend([ReportBlock::Text(legend.to_owned()), ReportBlock::Fixes(fixes)]);
+            blocks.extend(gaps);
+            blocks.extend([ReportBlock::Text("Notes:".to_owned()), ReportBlock::List(remarks)]);
+        } else {
+            blocks.extend([ReportBlock::List(remarks), ReportBlock::Fixes(fixes)]);
+            blocks.extend(gaps);
+        }
+        blocks.push(ReportBlock::Text(notes::count_limits(assessment, self.imported)));
         blocks
     }
 
@@ -123,11 +144,9 @@ impl<'a> ScreenParts<'a> {
     }
 
     fn html_blocks(&self, candidates: Vec<FixCandidate>) -> Vec<ReportBlock> {
-        let mut blocks = vec![
-            self.board.html_table(),
-            ReportBlock::List(self.notes.clone()),
-            ReportBlock::Fixes(self.first_fixes(candidates)),
-        ];
+        let mut blocks = self.opening_blocks(self.board.html_table());
+        blocks.push(ReportBlock::List(self.notes.clone()));
+        blocks.push(ReportBlock::Fixes(self.first_fixes(candidates)));
         blocks.extend(conditions::condition_table(&self.conditions).with_heading("Conditions for PASS*"));
         blocks.extend(notes::accepted_risk_table(self.assessment).with_heading("Accepted risks"));
         blocks
@@ -155,7 +174,7 @@ impl FirstScreen {
             Some(environment) => format!("{} ({environment})", assessment.system),
             None => assessment.system.clone(),
         };
-        let (tone, headline) = headline::choose_headline(assessment);
+        let (tone, headline) = headline::choose_headline(assessment, imported);
         Self {
             name,
             headline,

@@ -131,17 +131,17 @@ pub(super) fn name_wiring_gaps(assessment: &Assessment) -> Option<String> {
 }
 
 /// Names what was not checked where a count is not enough: an objective that the user has set, and any unread input
-/// of a system that otherwise passes.
-pub(super) fn name_unchecked(assessment: &Assessment) -> Option<String> {
+/// of a system that otherwise passes, unless the screen `lists_gaps` by cause.
+pub(super) fn name_unchecked(assessment: &Assessment, lists_gaps: bool) -> Option<String> {
     let mut entries = summary::list_unchecked_objectives(assessment);
-    if assessment.standing() < Standing::Unknown {
+    if assessment.standing() < Standing::Unknown && !lists_gaps {
         entries.extend(assessment.unread.iter().cloned());
     }
     abridged("Not covered by these results", &entries)
 }
 
 /// The last line of the screen, which counts what was not checked, the assumptions and the estimated times.
-pub(super) fn count_limits(assessment: &Assessment) -> String {
+pub(super) fn count_limits(assessment: &Assessment, imported: Option<&Imported>) -> String {
     let mut unchecked = Vec::new();
     if let count @ 1.. = assessment.unread.len() {
         unchecked.push(format!("{} of the input", words::count_noun(count, "part")));
@@ -155,7 +155,8 @@ pub(super) fn count_limits(assessment: &Assessment) -> String {
     }
 
     let mut premises = Vec::new();
-    if let count @ 1.. = summary::count_assumptions(assessment) {
+    let of_build = imported.map_or(0, |imported| imported.build.assumptions.len());
+    if let count @ 1.. = summary::count_assumptions(assessment) + of_build {
         premises.push(words::count_noun(count, "assumption"));
     }
     let estimated = assessment
@@ -194,6 +195,8 @@ pub(super) fn scope(imported: &Imported) -> Vec<String> {
     if imported.namespaces.len() > 1 {
         lines.push(format!("Namespaces: {}.", words::list_items(&imported.namespaces)));
     }
+    let assumed = Vec::from_iter(imported.build.assumptions.iter().map(ToString::to_string));
+    lines.extend(abridged("Assumed for the build", &assumed));
     if !catalog().added.is_empty() {
         lines.push(format!("From your catalog: {}.", words::list_items(&catalog().added)));
     }
