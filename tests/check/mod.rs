@@ -11,6 +11,10 @@ mod command;
 mod context;
 mod coverage;
 mod dumps;
+#[cfg(unix)]
+mod entries;
+#[cfg(unix)]
+mod entry_guards;
 mod evidence;
 mod exclusions;
 mod false_positives;
@@ -26,6 +30,8 @@ mod patches;
 mod policies;
 mod recall;
 mod related_settings;
+#[cfg(unix)]
+mod remote_charts;
 mod reports;
 mod rules;
 mod schemas;

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::build::BuildArgs;
 use super::running::parse_target;
 use crate::blueprint::units::Duration;
 
@@ -49,6 +50,8 @@ pub struct Import {
     /// The file to write, instead of standard output. hagen does not overwrite a file.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) build: BuildArgs,
 }
 
 /// Refuses zero here, because BP162 would refuse it only after the file is written.

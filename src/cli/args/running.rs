@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args};
 
+use super::build::BuildArgs;
 use crate::blueprint::units::{Duration, UnitError};
 
 const HEADING: &str = "A running system";
@@ -45,6 +46,8 @@ pub struct RunningArgs {
     /// `singleSite: true` in the region.
     #[arg(long, help_heading = HEADING)]
     pub single_site: bool,
+    #[command(flatten)]
+    pub(crate) build: BuildArgs,
 }
 
 impl RunningArgs {

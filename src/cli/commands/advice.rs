@@ -6,6 +6,7 @@ use crate::assess::postgres_advice::{AdviceContext, MigrationOutlook};
 use crate::blueprint::migration::ANY_BLUEPRINT;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::cli::args::assess::Assess;
+use crate::cli::args::build::{BuildArgs, DEFAULT_BUILD_SECONDS};
 use crate::cli::args::running::RunningArgs;
 use crate::import::Imported;
 use crate::plan::address::shell_word;
@@ -34,6 +35,23 @@ pub(super) fn blueprint_arguments(args: &Assess) -> String {
     words.join(" ")
 }
 
+fn build_flags(args: &BuildArgs) -> Vec<String> {
+    let mut flags = Vec::from_iter(args.is_enabled.then(|| "--build".to_owned()));
+    if let Some(directory) = &args.charts {
+        flags.push(format!("--charts {}", quote_word(&directory.to_string_lossy())));
+    }
+    if let Some(name) = &args.cluster {
+        flags.push(format!("--cluster {}", quote_word(name)));
+    }
+    for file in &args.values {
+        flags.push(format!("--values {}", quote_word(&file.to_string_lossy())));
+    }
+    if args.build_timeout != DEFAULT_BUILD_SECONDS {
+        flags.push(format!("--build-timeout {}", args.build_timeout));
+    }
+    flags
+}
+
 /// The command that imports one namespace of the assessed sources, with the assessed objectives.
 fn import_command(args: &RunningArgs, blueprint: &Blueprint, imported: &Imported, namespace: &str) -> String {
     let mut words = vec!["hagen import".to_owned()];
@@ -49,6 +67,7 @@ fn import_command(args: &RunningArgs, blueprint: &Blueprint, imported: &Imported
             );
         }
     }
+    words.extend(build_flags(&args.build));
     words.extend(args.live.then(|| "--live".to_owned()));
     words.extend(
         args.context

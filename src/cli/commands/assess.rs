@@ -26,6 +26,7 @@ use crate::report::assess::{
 };
 use crate::verdict::FaultDepth;
 use crate::verdict::model::Assessment;
+use crate::verdict::standing::Standing;
 use crate::verdict::{self, remediation};
 
 /// The scenarios that a name means: an id, a title of the table, or a key of `objectives.scenarios`.
@@ -249,7 +250,17 @@ pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Resu
     if is_what_if {
         assessment.state = Some(verdict::answer_what_if(blueprint, &args.lose, args.load).map_err(Failure::new)?);
     }
-    remediation::add_remediations(blueprint, &mut assessment, args.solve.is_some());
+    let solves = args.solve.is_some();
+    if args.running.build.is_enabled {
+        remediation::search_within(
+            blueprint,
+            &mut assessment.scenarios,
+            solves,
+            remediation::REPOSITORY_BUDGET,
+        );
+    } else {
+        remediation::add_remediations(blueprint, &mut assessment, solves);
+    }
     if args.accept_conditions {
         assessment.accept_conditions();
     }
@@ -280,7 +291,25 @@ pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Resu
              lists, or pass `--accept-conditions`.",
         );
     }
-    Ok(if stops || !passes {
+
+    let lacks_base = imported.as_ref().is_some_and(|it| it.lacks_base) && !assessment.unread.is_empty();
+    let build = imported.map(|imported| imported.build).unwrap_or_default();
+    // An overlay that empties `assessment.unread` also takes the gaps out of the report.
+    let accepts_gaps = assessment.unread.is_empty() && !build.gaps.is_empty();
+    if accepts_gaps {
+        super::built::print_notes(&build, output);
+    }
+
+    // Without this, a change that breaks the build of a failing database would turn the run into a pass.
+    let has_verdict = is_what_if || assessment.standing() != Standing::NoTarget;
+    let is_incomplete = has_verdict && !accepts_gaps && (build.lacks_objects() || lacks_base);
+    if is_incomplete && passes && !stops {
+        output.note(
+            "\nThe exit status is 1 because hagen could not read everything that is deployed. To accept\nthat, \
+             set `assessment: {unread: []}` in an overlay.",
+        );
+    }
+    Ok(if stops || !passes || is_incomplete {
         ExitStatus::DoesNotPass
     } else {
         ExitStatus::Ok

@@ -9,7 +9,11 @@ use crate::report::graph::{self, Format};
 
 /// Draws a blueprint.
 pub(crate) fn run(args: &Graph, output: &mut Console) -> Result<ExitStatus, Failure> {
-    let (loaded, _) = super::running::load_system(&args.blueprint, &args.running, args.output.as_deref(), output)?;
+    let (loaded, imported) =
+        super::running::load_system(&args.blueprint, &args.running, args.output.as_deref(), output)?;
+    if let Some(imported) = &imported {
+        super::built::print_notes(&imported.build, output);
+    }
     let Some(blueprint) = &loaded.blueprint else {
         rendering::show_problems(&loaded, output);
         return Ok(ExitStatus::DoesNotPass);

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::running::{self, SourceSelection};
-use super::{import_forecast, init, rendering};
+use super::{built, import_forecast, init, rendering};
 use crate::blueprint::load::Decoded;
 use crate::cli::args::import::Import;
 use crate::cli::output::Console;
@@ -11,6 +11,7 @@ use crate::cli::{ExitStatus, Failure};
 use crate::diff::Masks;
 use crate::import::StatedFacts;
 use crate::import::migration::MigrationProposal;
+use crate::knowledge::placeholders::has_placeholder;
 use crate::report;
 use crate::state::QueryOptions;
 
@@ -21,6 +22,7 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
         .then_some((args.context.as_deref(), QueryOptions { timeout: args.timeout }));
     let selection = SourceSelection {
         paths: &args.dumps,
+        build: &args.build,
         prefers_top_level: true,
         live,
         namespace: args.namespace.as_deref(),
@@ -43,6 +45,13 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
     let overlay = write_results(args.output.as_deref(), &imported.text, &imported.migration, output)?;
     if output.has_failed() {
         return Ok(ExitStatus::CouldNotRun);
+    }
+    built::print_notes(&imported.build, output);
+    if has_placeholder(&imported.text) || has_placeholder(&imported.migration.overlay) {
+        output.print_stderr(
+            "warning: each `hagen-unknown-…` in the output stands for a value from a Secret or from an unknown \
+             variable; replace it before you apply anything that contains it\n",
+        );
     }
     imported
         .conflicts
@@ -107,7 +116,8 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
         1 => " and 1 datastore".to_owned(),
         count => format!(" and {count} datastores"),
     };
-    let against = if args.live {
+    // `diff --against` does not build, so only the cluster has the objects of a repository to compare with.
+    let against = if args.live || args.build.is_enabled {
         "--live".to_owned()
     } else {
         format!("--against {}", imported.paths.join(" "))

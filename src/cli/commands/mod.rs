@@ -2,6 +2,7 @@
 
 mod advice;
 mod assess;
+mod built;
 mod changed;
 mod charts;
 mod check;

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::source_error::to_failure;
-use super::{live, rendering, wrong_input};
+use super::{built, live, rendering, wrong_input};
 use crate::blueprint::load::{self, Decoded, Input, Loaded};
 use crate::cli::args::Blueprint;
+use crate::cli::args::build::BuildArgs;
 use crate::cli::args::running::RunningArgs;
 use crate::cli::output::Console;
 use crate::cli::{Failure, inputs};
@@ -24,6 +25,7 @@ const MAX_ROUNDS: usize = 32;
 /// The sources that the flags name.
 pub(super) struct SourceSelection<'a> {
     pub paths: &'a [String],
+    pub build: &'a BuildArgs,
     /// `import` must read a directory of manifests as `diff` and 0.2.0 do.
     pub prefers_top_level: bool,
     /// The context and the timeout of `--live`.
@@ -44,9 +46,14 @@ pub(super) fn import_sources(selection: &SourceSelection<'_>, output: &mut Conso
         ..RunningSources::default()
     };
     let mut namespace = selection.namespace.map(str::to_owned);
-    sources
-        .read_all(selection.paths)
-        .map_err(|problem| to_failure(&problem))?;
+    if selection.build.is_enabled {
+        let files = built::read_sources(&mut sources, selection.paths, selection.build, output)?;
+        refuse_overwrite(selection.output, files.iter().map(|it| (&*it.name, &*it.text)))?;
+    } else {
+        sources
+            .read_all(selection.paths)
+            .map_err(|problem| to_failure(&problem))?;
+    }
     refuse_overwrite(selection.output, sources.texts.iter().map(|it| (&*it.name, &*it.text)))?;
     if let Some((context, options)) = selection.live {
         let more = import::managed::MANAGED_KINDS
@@ -83,9 +90,13 @@ pub(super) fn import_sources(selection: &SourceSelection<'_>, output: &mut Conso
         answered: &answered_services(selection.overlays),
         stated: selection.stated,
     };
+    let notes = sources.build.clone();
     import::import_blueprint(sources, &options).map_err(|error| {
+        built::print_notes(&notes, output);
         let usual = match selection.live {
             Some(_) => "select another `--namespace` or `--context`; `kubectl get namespaces` lists the namespaces",
+            None if !notes.gaps.is_empty() => "follow the next step of each part that was not read",
+            None if selection.build.is_enabled => "name the directory from which the cluster syncs",
             None => "name the output of `helm template`, or of `kubectl get all,cm,pvc,pv,nodes -n NAME -o yaml`",
         };
         Failure::new(crate::report::one_line(&error.why)).hint(error.hint.unwrap_or_else(|| usual.to_owned()))
@@ -143,6 +154,9 @@ pub(super) fn load_system(
     }
     let environment = named.environment.as_deref();
     if !args.has_sources() {
+        if args.build.is_enabled {
+            return Err(built::lacks_entry());
+        }
         if args.single_site {
             return Err(Failure::new("`--single-site` needs `--from` or `--live`")
                 .hint("in a blueprint, set `singleSite: true` in the region"));
@@ -161,6 +175,7 @@ pub(super) fn load_system(
         .then_some((args.context.as_deref(), QueryOptions { timeout: args.timeout }));
     let selection = SourceSelection {
         paths: &args.from,
+        build: &args.build,
         prefers_top_level: false,
         live,
         namespace: args.namespace.as_deref(),

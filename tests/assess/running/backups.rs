@@ -173,7 +173,8 @@ fn copies_that_may_lack_data_are_not_judged() {
         ("some", "its upload"),
         ("live", "a copy"),
     ] {
-        assert!(backups[name].is_null());
+        // Only `some` concerns other data. The others may be backups of `db`, of unknown age.
+        assert_eq!(backups[name], if name == "some" { Value::Null } else { json!({}) });
         assert!(
             unread.contains(&format!("{name} is not counted as a backup: {reason}")),
             "{unread}"
@@ -181,4 +182,12 @@ fn copies_that_may_lack_data_are_not_judged() {
     }
     assert!(backups["empty"]["unusable"].is_string());
     assert_fields(&backups["whole"], "unusable: null");
+}
+
+#[test]
+fn an_uploaded_claim_may_hold_the_snapshot_of_an_unknown_tool() {
+    let script = "tool snapshot --host db --to /out; rclone copy /out remote:files";
+    let blueprint = import_with_stores(&[cron_job("nightly", script, "")]);
+    assert_fields(&blueprint["stores"]["db"]["backups"], "nightly: {}");
+    assert_fields(&blueprint["stores"]["other"], "backups: null");
 }

@@ -1,5 +1,7 @@
 //! Each row of the catalog on a sound and on weak inputs, and the rows that users add.
 
+mod values;
+
 use std::collections::BTreeMap;
 
 use serde::Deserialize;

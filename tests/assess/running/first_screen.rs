@@ -114,3 +114,10 @@ fn a_condition_appears_only_where_the_table_has_a_conditional_pass() {
     assert!(has_condition(&first_screen(&[postgres()])));
     assert!(!has_condition(&first_screen(&[without_pvc(postgres())])));
 }
+
+#[test]
+fn a_manual_step_comes_before_its_reason() {
+    with_dump("apiVersion: dragonflydb.io/v1alpha1\nkind: Dragonfly\nmetadata: {name: cache}\nspec: {replicas: 1}\n")
+        .run("assess --from dump.yaml --rto 2h --format json")
+        .prints("the outage lasts until the on-call engineer deletes the lost pod, because one node contains");
+}

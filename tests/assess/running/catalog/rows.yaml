@@ -34,6 +34,26 @@ parts:
       replicas: 3
       galera: {enabled: true}
       topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}]
+  innodb: |
+    ---
+    apiVersion: mysql.oracle.com/v2
+    kind: InnoDBCluster
+    metadata: {name: db}
+    spec:
+      instances: 3
+      router: {instances: 2}
+      podSpec:
+        topologySpreadConstraints:
+          - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {component: mysqld}}}
+  dragonfly: |
+    ---
+    apiVersion: dragonflydb.io/v1alpha1
+    kind: Dragonfly
+    metadata: {name: db}
+    spec:
+      replicas: 2
+      topologySpreadConstraints:
+        - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}
   wiki: |
     ---
     apiVersion: apps/v1
@@ -90,6 +110,24 @@ operators:
       - ["topology.kubernetes.io/zone", "kubernetes.io/hostname", holds-if fails fails]
       - ["enabled: false", "enabled: true", holds-if fails fails]
       - ["name: rs0", "arbiter: {enabled: true}", holds-if unknown fails]
+      - ["name: rs0", "hidden: {enabled: true, size: 2}", holds-if unknown fails]
+      - ["name: rs0", "hidden: {enabled: false, size: 2}", holds-if holds-if fails]
+  mysql.oracle.com/InnoDBCluster:
+    with: [innodb]
+    objects: ""
+    sound: holds holds fails
+    edits:
+      - ["instances: 3", "edition: community", holds-if fails fails]
+      - ["component: mysqld", "component: mysqlrouter", holds-if fails fails]
+      - ["instances: 2", "podSpec: {nodeSelector: {topology.kubernetes.io/zone: a}}", holds fails fails]
+  dragonflydb.io/Dragonfly:
+    with: [dragonfly]
+    objects: |2
+        snapshot: {cron: 0 * * * *, persistentVolumeClaimSpec: {}}
+    sound: holds-if holds-if fails
+    edits:
+      - ["replicas: 2", "replicas: 1", holds-if fails fails]
+      - ["topology.kubernetes.io/zone", "kubernetes.io/hostname", holds-if fails fails]
   mongodbcommunity.mongodb.com/MongoDBCommunity:
     objects: |2
       ---
@@ -182,6 +220,7 @@ backups:
       - ["paused: false", "paused: true", holds fails fails]
       - ["lastSyncTime", "nextSyncTime", holds fails fails]
       - ["sourcePVC: pages", "sourcePVC: other", holds fails fails]
+      - ["trigger: {", "trigger: {manual: once, ", holds unknown unknown]
   k8up.io/Schedule:
     with: [wiki]
     objects: |2
@@ -221,9 +260,20 @@ backups:
       kind: SnapshotSchedule
       metadata: {name: copy}
       spec: {schedule: "@hourly", claimSelector: {matchLabels: {saved: "yes"}}}
+      status: {lastSnapshotTime: "2026-12-01T12:00:00Z"}
+      ---
+      apiVersion: snapshot.storage.k8s.io/v1
+      kind: VolumeSnapshot
+      metadata: {name: copy-1, creationTimestamp: "2026-12-01T11:30:00Z", labels: {snapscheduler.backube/schedule: copy}}
+      spec: {source: {persistentVolumeClaimName: pages}}
+      status: {readyToUse: true}
     sound: holds unknown holds-if
     edits:
       - ["matchLabels: {saved", "matchLabels: {other", holds fails fails]
+      - ["readyToUse: true", "error: {message: no class}", holds fails fails]
+      - ["readyToUse: true", "readyToUse: false", holds unknown unknown]
+      - ["ClaimName: pages", "ClaimName: other", holds unknown unknown]
+      - ["T11:30", "T05:30", holds fails fails]
   pxc.percona.com/PerconaXtraDBCluster:
     with: [xtradb]
     objects: |2
@@ -245,6 +295,65 @@ backups:
     sound: holds-if holds-if holds-if
     edits:
       - ["[{enabled: true, ", "[{", holds-if holds-if fails]
+  pxc.percona.com/PerconaXtraDBClusterBackup:
+    with: [xtradb]
+    objects: |2
+      ---
+      apiVersion: pxc.percona.com/v1
+      kind: PerconaXtraDBClusterBackup
+      metadata: {name: run, creationTimestamp: "2026-12-01T11:30:00Z"}
+      spec: {pxcCluster: db, storageName: far}
+      status: {state: Succeeded}
+    sound: holds holds unknown
+    edits:
+      - ["Succeeded", "Failed", holds holds fails]
+  psmdb.percona.com/PerconaServerMongoDBBackup:
+    with: [psmdb]
+    objects: |2
+      ---
+      apiVersion: psmdb.percona.com/v1
+      kind: PerconaServerMongoDBBackup
+      metadata: {name: run, creationTimestamp: "2026-12-01T11:30:00Z"}
+      spec: {clusterName: db, storageName: far}
+      status: {state: ready}
+    sound: holds-if holds-if unknown
+    edits:
+      - ["ready", "error", holds-if holds-if fails]
+  mysql.oracle.com/MySQLBackup:
+    with: [innodb]
+    objects: |2
+      ---
+      apiVersion: mysql.oracle.com/v2
+      kind: MySQLBackup
+      metadata: {name: run, creationTimestamp: "2026-12-01T11:30:00Z"}
+      spec: {clusterName: db, backupProfileName: far}
+      status: {status: Completed}
+    sound: holds holds unknown
+    edits:
+      - ["Completed", "Error", holds holds fails]
+  mysql.oracle.com/InnoDBCluster:
+    with: [innodb]
+    objects: |2
+        backupSchedules: [{name: hourly, schedule: 0 * * * *, backupProfileName: far}]
+        backupProfiles: [{name: far, dumpInstance: {storage: {s3: {bucketName: copies}}}}]
+    sound: holds holds holds-if
+    edits:
+      - ["name: hourly", "enabled: false", holds holds fails]
+      - ["ProfileName: far", "ProfileName: other", holds holds unknown]
+      - ["ProfileName: far", "Profile: {dumpInstance: {storage: {s3: {bucketName: copies}}}}", holds holds holds-if]
+      - ["ProfileName: far", "Profile: {dumpInstance: {dumpOptions: {includeSchemas: [audit]}}}", holds holds unknown]
+      - ["dumpInstance", "snapshot", holds holds unknown]
+      - ["topology.kubernetes.io/zone", "kubernetes.io/hostname", holds holds-if holds-if]
+  dragonflydb.io/Dragonfly:
+    with: [dragonfly]
+    objects: |2
+        args: []
+        snapshot: {cron: 0 * * * *, dir: "s3://copies"}
+    sound: holds-if holds-if holds-if
+    edits:
+      - ["s3://copies", "/data", holds-if holds-if fails]
+      - ["cron: 0 * * * *, ", "", holds-if holds-if unknown]
+      - ["args: []", "args: [--dbfilename=]", holds-if holds-if unknown]
   k8s.mariadb.com/Backup:
     with: [mariadb]
     objects: |2
