@@ -46,6 +46,8 @@ GRAFANA_DIR=$CACHE/grafana-$(fingerprint "$LAB"/grafana/{go.mod,main.go})
 KUBE_STATE_DIR=$CACHE/kube-state-$(fingerprint "$LAB/kube-state/go.mod")
 # shellcheck disable=SC2034
 FLUX_DIR=$CACHE/flux-$(fingerprint "$LAB"/flux/{go.mod,main.go})
+# shellcheck disable=SC2034
+FLUX_CLI_DIR=$CACHE/flux-cli-$FLUX_CLI_VERSION
 EXPORTERS_DIR=$CACHE/exporters-$(fingerprint "$LAB/exporters/go.mod")
 # shellcheck disable=SC2034
 VALKEY_DIR=$CACHE/valkey-${VALKEY_VERSIONS// /-}
@@ -71,7 +73,7 @@ MACHINE_DIR=$CACHE/machine-$(fingerprint "$LAB/machine-image") ANSIBLE_VENV=$CAC
 # tests/run names a run's parts in HAGEN_PARTS. The others are hidden, so a full cache behaves like a fresh one.
 for entry in controlplane:CONTROLPLANE_DIR kwok:KWOK_DIR crds:CRDS_DIR kubestate:KUBE_STATE_DIR flux:FLUX_DIR helm:HELM_DIR \
     promtool:PROMTOOL_DIR amtool:AMTOOL_DIR blackbox:BLACKBOX_DIR exporters:{EXPORTERS,PGBACKREST_EXPORTER}_DIR grafana:GRAFANA_DIR \
-    cnpg:{CNPG,CNPG_BARMAN}_DIR cnpg_oldest:CNPG_OLDEST_DIR postgresql:POSTGRESQL_DIR \
+    cnpg:{CNPG,CNPG_BARMAN}_DIR cnpg_oldest:CNPG_OLDEST_DIR postgresql:POSTGRESQL_DIR flux_cli:FLUX_CLI_DIR \
     barman:BARMAN_VENV pgbouncer:PGBOUNCER_DIR valkey:VALKEY_DIR terraform:{TERRAFORM,STANDINS}_DIR \
     machine:MACHINE_DIR ansible:ANSIBLE_VENV conftest:CONFTEST_DIR pipelines:{ACTIONLINT_DIR,PIPELINES_VENV} network:NETWORK_VENV; do
     [[ -z ${HAGEN_PARTS:-} || " $HAGEN_PARTS " == *" ${entry%:*} "* ]] || printf -v "${entry#*:}" %s "/undeclared-part/${entry%:*}"

@@ -1,0 +1,2 @@
+orders:
+  members: 2
