@@ -54,10 +54,7 @@ pub(super) fn translate_set(
     if given_text(spec, "templatePatch").is_some() {
         return vec![Err(unsupported(span_at(spec, "templatePatch"), "`templatePatch`"))];
     }
-    let mut renderer = ApplicationRenderer {
-        is_go_template: is_true(spec, "goTemplate"),
-        remaining_bytes: (MAX_OUTPUT_MIB << 20) as usize,
-    };
+    let mut renderer = ApplicationRenderer::new(spec);
     let generators = spec.child("generators").items().iter();
     generators
         .map(|generator| generate(context, deployer, generator, &mut renderer))
@@ -71,6 +68,24 @@ fn generate(
     renderer: &mut ApplicationRenderer,
 ) -> GapResult<BuildRequest> {
     check_generator(generator)?;
+    let directories = generator.get("git").map(|git| list_directories(context, git));
+    let directories = directories.transpose()?.unwrap_or_default();
+    render_applications(&deployer.object, generator, &directories, renderer).map(BuildRequest::Objects)
+}
+
+/// The Applications of one generator, whose `directories` are known. `None` if hagen cannot evaluate it.
+pub(crate) fn generate_applications(set: &Node, generator: &Node, directories: &BTreeSet<String>) -> Option<Vec<Node>> {
+    check_generator(generator).ok()?;
+    let mut renderer = ApplicationRenderer::new(set.child("spec"));
+    render_applications(set, generator, directories, &mut renderer).ok()
+}
+
+fn render_applications(
+    set: &Node,
+    generator: &Node,
+    directories: &BTreeSet<String>,
+    renderer: &mut ApplicationRenderer,
+) -> GapResult<Vec<Node>> {
     let mut all = Vec::new();
     for element in generator.at("list.elements").items() {
         let mut parameters = GeneratedParameters::new();
@@ -78,18 +93,18 @@ fn generate(
         all.push(parameters);
     }
     if let Some(git) = generator.get("git") {
-        for path in list_directories(context, git)? {
-            let mut parameters = path_parameters(git, &path);
+        for path in directories {
+            let mut parameters = path_parameters(git, path);
             let mut values = git.child("values").clone();
             renderer.render(&mut values, &parameters)?;
             add_parameters(&mut parameters, "values.", &values);
             all.push(parameters);
         }
     }
-    let template = deployer.spec().child("template");
+    let template = set.at("spec.template");
     let mut applications = Vec::new();
     for parameters in &all {
-        renderer.spend(size_in_bytes(template), deployer.anchor())?;
+        renderer.spend(size_in_bytes(template), span_at(set, "metadata.name"))?;
         let mut application = template.clone();
         renderer.render(&mut application, parameters)?;
         set_text(&mut application, "apiVersion", "argoproj.io/v1alpha1");
@@ -97,11 +112,11 @@ fn generate(
         set_text(
             field_mut(&mut application, "metadata"),
             "namespace",
-            &deployer.name.namespace,
+            set.text("metadata.namespace"),
         );
         applications.push(application);
     }
-    Ok(BuildRequest::Objects(applications))
+    Ok(applications)
 }
 
 /// Refuses every field that could add, remove or change Applications in a way that is not evaluated.
@@ -212,6 +227,13 @@ struct ApplicationRenderer {
 }
 
 impl ApplicationRenderer {
+    fn new(spec: &Node) -> Self {
+        Self {
+            is_go_template: is_true(spec, "goTemplate"),
+            remaining_bytes: (MAX_OUTPUT_MIB << 20) as usize,
+        }
+    }
+
     fn spend(&mut self, bytes: usize, at: Span) -> GapResult<()> {
         self.remaining_bytes = self.remaining_bytes.saturating_sub(bytes);
         if self.remaining_bytes == 0 {

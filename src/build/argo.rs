@@ -25,7 +25,7 @@ use crate::kubernetes::tree::ObjectTree;
 const SKIP_MARK: &str = "+argocd:skip-file-rendering";
 
 /// `sources` replaces `source`.
-fn list_sources(spec: &Node) -> &[Node] {
+pub(crate) fn list_sources(spec: &Node) -> &[Node] {
     let single = ["source", "sourceHydrator.drySource"]
         .into_iter()
         .map(|path| spec.at(path))
@@ -321,6 +321,15 @@ fn translate_kustomize(
         )
         .into());
     }
+    let mut edit = read_kustomize_edit(block, at);
+    if is_true(block, "ignoreMissingComponents") {
+        remove_missing_components(context.repository, &directory, &mut edit);
+    }
+    Ok(BuildRequest::Overlay { directory, edit })
+}
+
+/// The `kustomize` of a source, as an edit of its Kustomization.
+pub(crate) fn read_kustomize_edit(block: &Node, at: Span) -> Node {
     let fields = [
         "namespace",
         "namePrefix",
@@ -343,10 +352,7 @@ fn translate_kustomize(
         *field_mut(&mut labels, "includeTemplates") = block.child("labelIncludeTemplates").clone();
         items_mut(&mut edit, "labels").push(labels);
     }
-    if is_true(block, "ignoreMissingComponents") {
-        remove_missing_components(context.repository, &directory, &mut edit);
-    }
-    Ok(BuildRequest::Overlay { directory, edit })
+    edit
 }
 
 /// Converts `[OLD=]NAME[:TAG][@DIGEST]` to an item of `images`.
@@ -403,11 +409,11 @@ fn translate_directory(
 }
 
 /// The set is empty without a pattern. As in Argo CD's `include` and `exclude`, `*` also matches a slash.
-fn read_glob(pattern: &Node) -> BuildResult<GlobSet> {
+pub(crate) fn read_glob(pattern: &Node) -> BuildResult<GlobSet> {
     given_text(pattern, "").map_or_else(|| Ok(GlobSet::empty()), |text| compile_glob(text, pattern.span))
 }
 
-pub(super) fn compile_glob(text: &str, at: Span) -> BuildResult<GlobSet> {
+pub(crate) fn compile_glob(text: &str, at: Span) -> BuildResult<GlobSet> {
     // In `globset`, `**/` also matches no directory at all.
     Glob::new(&text.replace("**", "*"))
         .and_then(|glob| GlobSet::builder().add(glob).build())

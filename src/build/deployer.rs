@@ -16,7 +16,7 @@ pub(crate) fn is_deployer(object: &Node) -> bool {
 pub(super) type ClusterName = Option<String>;
 
 #[derive(Clone)]
-pub(super) struct FoundDeployer {
+pub(crate) struct FoundDeployer {
     pub kind: DeployerType,
     pub name: DeployedName,
     /// Its spans point into the sources.
@@ -28,7 +28,7 @@ pub(super) struct FoundDeployer {
 }
 
 impl FoundDeployer {
-    pub(super) fn new(object: Node, cluster: ClusterName, level: usize) -> Option<Self> {
+    pub(crate) fn new(object: Node, cluster: ClusterName, level: usize) -> Option<Self> {
         Some(Self {
             kind: DeployerType::of(&object)?,
             name: DeployedName::of(&object),
@@ -42,12 +42,12 @@ impl FoundDeployer {
         span_at(&self.object, "metadata.name")
     }
 
-    pub(super) fn spec(&self) -> &Node {
+    pub(crate) fn spec(&self) -> &Node {
         self.object.child("spec")
     }
 
     /// The namespace of the objects that name none.
-    pub(super) fn target_namespace(&self) -> Option<&str> {
+    pub(crate) fn target_namespace(&self) -> Option<&str> {
         let flux = given_text(self.spec(), "targetNamespace");
         match self.kind {
             DeployerType::Kustomization => flux,
@@ -58,7 +58,7 @@ impl FoundDeployer {
     }
 
     /// The cluster that gets the objects. Flux names it only by the object that holds its kubeconfig.
-    pub(super) fn target_cluster(&self) -> ClusterName {
+    pub(crate) fn target_cluster(&self) -> ClusterName {
         let text = |path: &str| given_text(self.spec(), path);
         let server = text("destination.server").filter(|url| !is_own_server(url));
         let named = text("kubeConfig.secretRef.name")

@@ -58,7 +58,7 @@ impl ExpandedEntry {
             .extend(std::mem::take(&mut part.record.missing_charts));
         match &part.content {
             Ok(_) => {
-                self.gaps.append(&mut part.record.gaps);
+                self.gaps.extend_from_slice(&part.record.gaps);
                 self.assumptions.append(&mut part.record.assumptions);
             }
             Err(gap) => {

@@ -120,10 +120,7 @@ pub(super) fn translate_kustomization(
     let at = span_at(&deployer.object, "spec.path");
     let directory = context.resolve_directory(&root, below_root(spec.text("path")), at)?;
 
-    let mut edit = read_patches(spec, &["namePrefix", "nameSuffix", "components"]);
-    if deployer.target_namespace().is_some() {
-        *field_mut(&mut edit, "namespace") = spec.child("targetNamespace").clone();
-    }
+    let mut edit = read_kustomization_edit(spec);
     if is_true(spec, "ignoreMissingComponents") {
         remove_missing_components(context.repository, &directory, &mut edit);
     }
@@ -139,6 +136,15 @@ pub(super) fn translate_kustomization(
         items_mut(&mut edit, "resources").extend(relative.map(|path| text_node(&format!("./{path}"), at)));
     }
     Ok(BuildRequest::Overlay { directory, edit })
+}
+
+/// The `spec` of a Flux Kustomization, as an edit of the Kustomization in its path.
+pub(crate) fn read_kustomization_edit(spec: &Node) -> Node {
+    let mut edit = read_patches(spec, &["namePrefix", "nameSuffix", "components"]);
+    if given_text(spec, "targetNamespace").is_some() {
+        *field_mut(&mut edit, "namespace") = spec.child("targetNamespace").clone();
+    }
+    edit
 }
 
 /// The patches and images of a Kustomization or a post-renderer as an edit, with these further fields.

@@ -24,7 +24,7 @@ pub(super) fn edit_from(owner: &Node, keys: &[&str]) -> Node {
 }
 
 /// Replaces scalars, merges maps and appends to lists. An image or a replica count replaces the item of its name.
-pub(super) fn apply_edit(root: &mut Node, edit: &Node) {
+pub(crate) fn apply_edit(root: &mut Node, edit: &Node) {
     for (key, value) in edit.entries() {
         match &value.kind {
             NodeKind::Scalar(_) => *field_mut(root, key) = value.clone(),

@@ -119,9 +119,9 @@ enum OutsideParts {
     LeaveOut,
 }
 
-/// Collects the Kustomization in the file `path` as it is written. Only a run with `--charts` may leave parts out.
+/// Collects the Kustomization in the file `path` as it is written.
 pub(crate) fn collect_overlay(repository: &mut BuildRepository, path: &Path, file: u32) -> CollectedJob {
-    let outside = if repository.charts.is_given() {
+    let outside = if repository.may_leave_parts_out() {
         OutsideParts::LeaveOut
     } else {
         OutsideParts::Refuse
@@ -350,10 +350,10 @@ impl OverlayCollector<'_> {
                     jobs.push(job);
                 }
                 Err(problem) if is_missing => {
-                    self.input
-                        .record
-                        .gaps
-                        .push(BuildGap::from_problem(GapReason::MissingChart, &problem));
+                    let gap = BuildGap::from_problem(GapReason::MissingChart, &problem);
+                    let record = &mut self.input.record;
+                    record.omitted_charts.push((item.text("name").to_owned(), gap.clone()));
+                    record.gaps.push(gap);
                 }
                 Err(problem) => return Err(problem),
             }

@@ -22,21 +22,21 @@ pub(super) enum WalkStep {
     Skip,
 }
 
-pub(super) fn find_kustomization(repository: &BuildRepository, directory: &Path) -> Option<PathBuf> {
+pub(crate) fn find_kustomization(repository: &BuildRepository, directory: &Path) -> Option<PathBuf> {
     let mut paths = KUSTOMIZATION_NAMES.iter().map(|name| directory.join(name));
     paths.find(|path| repository.is_file(path))
 }
 
-pub(super) fn is_chart(repository: &BuildRepository, directory: &Path) -> bool {
+pub(crate) fn is_chart(repository: &BuildRepository, directory: &Path) -> bool {
     repository.is_file(&directory.join("Chart.yaml"))
 }
 
-pub(super) fn is_hidden(path: &Path) -> bool {
+pub(crate) fn is_hidden(path: &Path) -> bool {
     path.file_name()
         .is_some_and(|name| name.to_string_lossy().starts_with('.'))
 }
 
-pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
+pub(crate) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
     path.extension()
         .is_some_and(|own| extensions.iter().any(|other| own == *other))
 }

@@ -5,7 +5,7 @@ use crate::document::quote::push_yaml;
 use crate::document::{Node, NodeKind, Span, plain};
 use crate::kubernetes::tree::ObjectTree;
 
-pub(super) fn text_node(text: &str, span: Span) -> Node {
+pub(crate) fn text_node(text: &str, span: Span) -> Node {
     let kind = NodeKind::Scalar(Scalar {
         text: text.into(),
         plain: false,
@@ -13,13 +13,13 @@ pub(super) fn text_node(text: &str, span: Span) -> Node {
     Node { span, kind }
 }
 
-pub(super) const fn empty_map(span: Span) -> Node {
+pub(crate) const fn empty_map(span: Span) -> Node {
     let kind = NodeKind::Map(Vec::new());
     Node { span, kind }
 }
 
 /// The text at a path, unless it is missing or empty. The controllers treat both alike.
-pub(super) fn given_text<'a>(node: &'a Node, path: &str) -> Option<&'a str> {
+pub(crate) fn given_text<'a>(node: &'a Node, path: &str) -> Option<&'a str> {
     Some(node.text(path)).filter(|text| !text.is_empty())
 }
 
@@ -27,7 +27,7 @@ pub(super) fn given_texts<'a>(node: &'a Node, path: &str) -> impl Iterator<Item 
     node.at(path).items().iter().filter_map(ObjectTree::string)
 }
 
-pub(super) fn is_true(node: &Node, path: &str) -> bool {
+pub(crate) fn is_true(node: &Node, path: &str) -> bool {
     plain::json(node.at(path)) == true
 }
 
@@ -41,12 +41,12 @@ pub(super) fn span_at(node: &Node, path: &str) -> Span {
     nearest.span
 }
 
-pub(super) fn api_group(object: &Node) -> &str {
+pub(crate) fn api_group(object: &Node) -> &str {
     object.text("apiVersion").split_once('/').map_or("", |(group, _)| group)
 }
 
 /// The value of a key, which is added as an empty map if it is missing. A node that is no map becomes one.
-pub(super) fn field_mut<'a>(node: &'a mut Node, key: &str) -> &'a mut Node {
+pub(crate) fn field_mut<'a>(node: &'a mut Node, key: &str) -> &'a mut Node {
     let span = node.span;
     if node.map().is_none() {
         *node = empty_map(span);
@@ -70,7 +70,7 @@ pub(super) fn field_mut<'a>(node: &'a mut Node, key: &str) -> &'a mut Node {
 }
 
 /// The items under a key. A value that is no list becomes an empty list.
-pub(super) fn items_mut<'a>(node: &'a mut Node, key: &str) -> &'a mut Vec<Node> {
+pub(crate) fn items_mut<'a>(node: &'a mut Node, key: &str) -> &'a mut Vec<Node> {
     let list = field_mut(node, key);
     if !list.is_list() {
         list.kind = NodeKind::List(Vec::new());
@@ -81,13 +81,13 @@ pub(super) fn items_mut<'a>(node: &'a mut Node, key: &str) -> &'a mut Vec<Node> 
     items
 }
 
-pub(super) fn set_text(node: &mut Node, key: &str, text: &str) {
+pub(crate) fn set_text(node: &mut Node, key: &str, text: &str) {
     let field = field_mut(node, key);
     *field = text_node(text, field.span);
 }
 
 /// Removes a key, and returns its value or null.
-pub(super) fn take_field(node: &mut Node, key: &str) -> Node {
+pub(crate) fn take_field(node: &mut Node, key: &str) -> Node {
     if let NodeKind::Map(entries) = &mut node.kind
         && let Some(index) = entries.iter().position(|entry| &*entry.key == key)
     {
@@ -101,7 +101,7 @@ fn children(node: &Node) -> impl Iterator<Item = &Node> {
     node.entries().map(|(_, value)| value).chain(node.items())
 }
 
-pub(super) fn scalars(node: &Node) -> Vec<&Node> {
+pub(crate) fn scalars(node: &Node) -> Vec<&Node> {
     match node.kind {
         NodeKind::Scalar(_) => vec![node],
         NodeKind::List(_) | NodeKind::Map(_) => children(node).flat_map(scalars).collect(),
@@ -119,7 +119,7 @@ pub(super) fn visit_scalars(node: &mut Node, visit: &impl Fn(&mut Scalar)) {
 }
 
 /// The approximate length of a tree as YAML.
-pub(super) fn size_in_bytes(node: &Node) -> usize {
+pub(crate) fn size_in_bytes(node: &Node) -> usize {
     const SEPARATOR_BYTES: usize = 4;
     let keys: usize = node.entries().map(|(key, _)| key.len()).sum();
     let values: usize = children(node).map(size_in_bytes).sum();

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use super::field::{BuiltField, follow_steps};
 use super::nodes::write_document;
-use super::printed::ProgramOutput;
-use super::record::{BuildName, BuildRecord};
+use super::printed::{BuildTrace, ProgramOutput};
+use super::record::{BuildGap, BuildName, BuildOwner, BuildRecord};
 use crate::document::{Node, Source, Span};
+use crate::scan::places::BUILD_OUTPUT;
 use crate::scan::{FileSet, Kind, map_spans};
 
 /// Objects whose spans point into the text that a program printed, or else directly into the sources.
@@ -32,7 +33,13 @@ impl TracedObjects {
 
 pub(crate) struct BuildOutput {
     pub label: String,
+    pub directory: String,
     pub anchor: Span,
+    pub owner: Option<BuildOwner>,
+    /// The parts and values without which the objects were built.
+    pub gaps: Vec<BuildGap>,
+    /// The names of the `helmCharts` that were left out, each with its gap.
+    pub omitted_charts: Vec<(String, BuildGap)>,
     pub files: FileSet,
     pub used: BTreeSet<u32>,
     pub replaced: BTreeSet<u32>,
@@ -52,7 +59,7 @@ impl BuildOutput {
     pub(crate) fn from_printed(name: BuildName, record: BuildRecord, printed: ProgramOutput) -> Self {
         let text = printed.source.text.clone();
         let traced = TracedObjects {
-            objects: Vec::new(),
+            objects: printed.objects.clone(),
             printed: Some(printed),
         };
         Self::new(name, record, traced, text)
@@ -72,7 +79,7 @@ impl BuildOutput {
     }
 
     fn new(name: BuildName, record: BuildRecord, traced: TracedObjects, text: String) -> Self {
-        let files = FileSet::read([(format!("{}/built.yaml", name.directory), text)]);
+        let files = FileSet::read([(format!("{}/{BUILD_OUTPUT}", name.directory), text)]);
         let mut documents = Vec::new();
         for (at, file) in files.files.iter().enumerate() {
             if file.kind == Kind::Kubernetes {
@@ -83,7 +90,11 @@ impl BuildOutput {
         documents.sort_unstable();
         Self {
             label: name.label,
+            directory: name.directory,
             anchor: name.anchor,
+            owner: name.owner,
+            gaps: record.gaps,
+            omitted_charts: record.omitted_charts,
             files,
             used: record.used,
             replaced: record.replaced,
@@ -93,6 +104,38 @@ impl BuildOutput {
             starts: Vec::new(),
             documents,
         }
+    }
+
+    pub(crate) fn name(&self) -> BuildName {
+        BuildName {
+            label: self.label.clone(),
+            directory: self.directory.clone(),
+            anchor: self.anchor,
+            owner: self.owner.clone(),
+        }
+    }
+
+    /// The files of an overlay other than its resources, above all its Kustomizations and patches.
+    pub(crate) fn list_edits(&self) -> BTreeSet<u32> {
+        match self.traced.printed.as_ref().map(|printed| &printed.trace) {
+            Some(BuildTrace::Overlay(overlay)) => &self.replaced - &overlay.resource_files().collect(),
+            Some(BuildTrace::Chart(_)) | None => BTreeSet::new(),
+        }
+    }
+
+    /// The objects as they were built. Unlike `files`, they include those of which no reader knows the kind.
+    pub(crate) fn objects(&self) -> &[Node] {
+        &self.traced.objects
+    }
+
+    /// The place in the sources that wrote a part of one of the `objects`.
+    pub(crate) fn trace_field(&self, sources: &[Source], span: Span) -> Span {
+        self.traced.source_span(sources, span)
+    }
+
+    /// For one of the `objects` that a chart rendered: `anchor`, or else the chart's name in `helmCharts`.
+    pub(crate) fn find_release(&self, object: &Node) -> Option<Span> {
+        self.traced.printed.as_ref()?.find_release(object)
     }
 
     /// The place in the sources that wrote a part of `files`.

@@ -7,10 +7,10 @@ use super::deployer::FoundDeployer;
 use super::job::{BuildJob, CollectedJob};
 use super::kustomize;
 use super::nodes::{api_group, field_mut, given_text, set_text, size_in_bytes, visit_scalars};
-use super::output::TracedObjects;
+use super::output::{BuildOutput, TracedObjects};
 use super::printed::parse_objects;
 use super::program::BuildInput;
-use super::record::{BuildGap, BuildName, BuildRecord, GapResult};
+use super::record::{BuildGap, BuildName, BuildOwner, BuildRecord, GapResult};
 use super::references::{ENCRYPTED, ReferencedObjects};
 use super::repository::{BuildRepository, BuildResult, directory_of, display_name, failed, start_of};
 use super::request::BuildRequest;
@@ -73,6 +73,7 @@ impl BuildPart<PreparedBuild> {
                 label,
                 directory,
                 anchor,
+                owner: None,
             },
             record,
         }
@@ -118,6 +119,29 @@ fn collect(
         }
     };
     Ok(PreparedBuild::Job(Box::new(job)))
+}
+
+/// Reads a manifest that is applied as it is, as a build of its own.
+pub(crate) fn read_lone_manifest(repository: &mut BuildRepository, path: &Path) -> GapResult<BuildOutput> {
+    let name = BuildName {
+        label: display_name(path),
+        directory: display_name(directory_of(path)),
+        anchor: start_of(repository.source_index(path)),
+        owner: None,
+    };
+    let mut record = BuildRecord::default();
+    match read_manifests(repository, &[path.to_path_buf()], name.anchor, &mut record) {
+        Ok(objects) => Ok(BuildOutput::from_objects(
+            name,
+            record,
+            TracedObjects { objects, printed: None },
+        )),
+        Err(problem) => Err(Box::new(BuildGap {
+            used: [name.anchor.file].into(),
+            build: Some(name),
+            ..BuildGap::from_problem(GapReason::Failure, &problem)
+        })),
+    }
 }
 
 /// A directory often holds the files of other programs too, so only a file that looks like a manifest must be valid.
@@ -194,8 +218,9 @@ impl BuiltPart {
         }
     }
 
-    /// A placeholder's gap names no deployer, because many deployers share a variable.
-    pub(super) fn name_deployer_in_gaps(&mut self, deployer: &FoundDeployer) {
+    /// Names the deployer in the build and its gaps. A placeholder's gap names none, because many share a variable.
+    pub(super) fn name_deployer(&mut self, deployer: &FoundDeployer) {
+        self.name.owner = Some(BuildOwner::InCluster(deployer.cluster.clone(), deployer.name.clone()));
         let whole = self.content.as_mut().err().map(Box::as_mut);
         for gap in self
             .record

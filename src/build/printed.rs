@@ -22,7 +22,7 @@ pub(crate) struct ProgramOutput {
     pub(super) objects: Vec<Node>,
     /// The start of each document, with the file that the program names as its origin.
     origins: Vec<(u32, String)>,
-    trace: BuildTrace,
+    pub(super) trace: BuildTrace,
     /// The outputs that Kustomize got as resources, by their paths.
     inner: BTreeMap<PathBuf, ProgramOutput>,
     /// The place of fields that lead to no better one.
@@ -85,8 +85,23 @@ impl ProgramOutput {
         self.locate(sources, span).unwrap_or(self.anchor)
     }
 
-    fn locate(&self, sources: &[Source], span: Span) -> Option<Span> {
+    /// The anchor of the release that rendered an object; `None` if no chart did.
+    pub(super) fn find_release(&self, object: &Node) -> Option<Span> {
+        match &self.trace {
+            BuildTrace::Chart(_) => Some(self.anchor),
+            BuildTrace::Overlay(overlay) => {
+                Some(self.inner.get(&overlay.path_of(self.origin_at(object.span)?))?.anchor)
+            }
+        }
+    }
+
+    fn origin_at(&self, span: Span) -> Option<&str> {
         let (_, origin) = self.origins[..self.origins.partition_point(|(start, _)| *start <= span.start)].last()?;
+        Some(origin)
+    }
+
+    fn locate(&self, sources: &[Source], span: Span) -> Option<Span> {
+        let origin = self.origin_at(span)?;
         let object = self.objects[..self.objects.partition_point(|object| object.span.start <= span.start)].last()?;
         let field = BuiltField::at(&self.source, object, span);
         let overlay = match &self.trace {

@@ -235,7 +235,7 @@ impl DeployerQueue<'_> {
                     .insert(deployer.name.clone());
             }
             for mut part in parts {
-                part.name_deployer_in_gaps(deployer);
+                part.name_deployer(deployer);
                 self.add_part(part, &deployer.target_cluster(), deployer.level + 1);
             }
         }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::references::DeployedName;
 use super::release::RemoteChart;
 use crate::diagnostics::gap::GapReason;
 use crate::diagnostics::{Diagnostic, Place};
@@ -18,6 +19,16 @@ pub(crate) struct BuildName {
     pub directory: String,
     /// The place of findings that lead to no better one.
     pub anchor: Span,
+    pub owner: Option<BuildOwner>,
+}
+
+/// The deployer that asks for a build.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum BuildOwner {
+    /// A deployer of an entry, with the cluster that holds it.
+    InCluster(Option<String>, DeployedName),
+    /// A release without an entry, with the label of the build or the name of the file that holds it.
+    InBuild(String, DeployedName),
 }
 
 /// An error that ends the run.
@@ -68,7 +79,7 @@ pub(crate) struct GapDeployer {
 pub(super) type GapResult<T> = Result<T, Box<BuildGap>>;
 
 impl BuildGap {
-    pub(super) fn new(reason: GapReason, span: Span, cause: impl Into<String>, next_step: impl Into<String>) -> Self {
+    pub(crate) fn new(reason: GapReason, span: Span, cause: impl Into<String>, next_step: impl Into<String>) -> Self {
         Self {
             reason,
             span,
@@ -123,6 +134,8 @@ pub(crate) struct BuildRecord {
     pub gaps: Vec<BuildGap>,
     pub assumptions: Vec<BuildAssumption>,
     pub missing_charts: BTreeSet<RemoteChart>,
+    /// The names of the `helmCharts` that were left out, each with its gap.
+    pub omitted_charts: Vec<(String, BuildGap)>,
 }
 
 impl BuildRecord {
@@ -137,5 +150,6 @@ impl BuildRecord {
         self.gaps.extend(other.gaps);
         self.assumptions.extend(other.assumptions);
         self.missing_charts.extend(other.missing_charts);
+        self.omitted_charts.extend(other.omitted_charts);
     }
 }

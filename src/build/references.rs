@@ -13,14 +13,14 @@ use crate::scan::decode_base64;
 pub(super) const ENCRYPTED: &str = "ENC[";
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct DeployedName {
+pub(crate) struct DeployedName {
     pub kind: String,
     pub namespace: String,
     pub name: String,
 }
 
 impl DeployedName {
-    pub(super) fn of(object: &Node) -> Self {
+    pub(crate) fn of(object: &Node) -> Self {
         Self {
             kind: object.text("kind").to_owned(),
             namespace: object.text("metadata.namespace").to_owned(),

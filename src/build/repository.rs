@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
+use std::ops::Bound;
 use std::path::{Path, PathBuf};
 
 use super::chart_directory::ChartDirectory;
@@ -52,6 +53,8 @@ pub(crate) struct BuildRepository {
     pub charts: ChartDirectory,
     /// The plugins of Argo CD that the files define, once an Application has named one.
     pub plugins: Option<BTreeMap<String, Option<Span>>>,
+    /// Whether an overlay without an entry is built without its remote parts, even if `charts` is not given.
+    pub accepts_gaps: bool,
     indices: BTreeMap<PathBuf, u32>,
     former: FormerFiles,
 }
@@ -70,8 +73,13 @@ impl BuildRepository {
                 .collect(),
             charts: ChartDirectory::default(),
             plugins: None,
+            accepts_gaps: false,
             former,
         }
+    }
+
+    pub(crate) fn may_leave_parts_out(&self) -> bool {
+        self.accepts_gaps || self.charts.is_given()
     }
 
     /// The files read so far that have one of these names.
@@ -123,7 +131,7 @@ impl BuildRepository {
             .is_err_and(|problem| !is_refusal(&problem))
     }
 
-    fn exists(&self, path: &Path) -> bool {
+    pub(crate) fn exists(&self, path: &Path) -> bool {
         self.is_file(path) || self.is_directory(path)
     }
 
@@ -151,7 +159,20 @@ impl BuildRepository {
     }
 
     pub(crate) fn is_directory(&self, path: &Path) -> bool {
-        path.is_dir() || !self.list(path).is_empty()
+        if self.former.is_empty() {
+            return path.is_dir();
+        }
+        let real = real_path(path);
+        let next = self
+            .former
+            .range::<Path, _>((Bound::Excluded(&*real), Bound::Unbounded))
+            .next();
+        if !next.is_some_and(|(changed, _)| changed.starts_with(&real)) {
+            return path.is_dir();
+        }
+        // A directory that holds only new files did not exist. A link is not followed, because it may form a loop.
+        let mut children = self.list(path).into_iter().map(|name| path.join(name));
+        children.any(|child| child.is_symlink() || self.exists(&child))
     }
 
     pub(crate) fn list(&self, directory: &Path) -> BTreeSet<OsString> {
@@ -172,6 +193,17 @@ impl BuildRepository {
 
     /// Reads a file, and returns its source index with its bytes.
     pub(crate) fn read(&mut self, path: &Path, at: Span) -> BuildResult<(u32, Vec<u8>)> {
+        let bytes = self.read_bytes(path, at)?;
+        Ok((self.add_source(path, &bytes), bytes))
+    }
+
+    /// Reads a text without adding it to the sources.
+    pub(crate) fn peek(&self, path: &Path) -> Option<Source> {
+        let bytes = self.read_bytes(path, Span::default()).ok()?;
+        Some(Source::new(display_name(path), text::decode(bytes).ok()?))
+    }
+
+    fn read_bytes(&self, path: &Path, at: Span) -> BuildResult<Vec<u8>> {
         self.confine(path, at)?;
         let bytes = match self.former.get(&real_path(path)) {
             Some(former) => former.clone(),
@@ -183,11 +215,10 @@ impl BuildRepository {
             }
             None => None,
         };
-        let bytes = bytes.ok_or_else(|| {
+        bytes.ok_or_else(|| {
             let title = format!("the build cannot read `{}`", display_name(path));
             failed(at, title, "name a readable file of at most 16 MiB")
-        })?;
-        Ok((self.add_source(path, &bytes), bytes))
+        })
     }
 
     pub(crate) fn has_read(&self, path: &Path) -> bool {

@@ -134,7 +134,7 @@ fn exists_below(repository: &BuildRepository, root: &Path, written: &str) -> boo
 }
 
 /// The host and path of a repository, which are the same for its HTTPS and SSH addresses. Credentials are left out.
-pub(super) fn repository_address(url: &str) -> String {
+pub(crate) fn repository_address(url: &str) -> String {
     let parts = UrlParts::split(url.trim());
     let rest = parts.rest.split(['?', '#']).next().unwrap_or_default();
     let rest = rest.rsplit('@').next().unwrap_or_default();
@@ -149,7 +149,7 @@ pub(super) fn repository_address(url: &str) -> String {
 }
 
 /// Reads the configuration itself, because CI images often lack git, or git refuses a checkout of another user.
-fn read_remotes(top: &Path) -> BTreeSet<String> {
+pub(crate) fn read_remotes(top: &Path) -> BTreeSet<String> {
     let read = |path: &Path| path.is_file().then(|| std::fs::read_to_string(path).ok()).flatten();
     let mut directory = top.join(".git");
     // A worktree and a submodule have a file that names the real directory.

@@ -1,6 +1,7 @@
 //! Substitutes the variables of Flux's `postBuild`. They never come from the environment of the process.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use super::deployer::FoundDeployer;
 use super::nodes::{scalars, span_at};
@@ -14,11 +15,10 @@ use super::secrets::MIN_SECRET_BYTES;
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, NodeKind, Source, Span};
 use crate::knowledge::placeholders::placeholder;
+use crate::kubernetes::deployers::is_exempt_from_substitution;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::map_spans;
 
-/// The label or annotation that exempts an object with the value `disabled`.
-const SWITCH: &str = "kustomize.toolkit.fluxcd.io/substitute";
 /// The most levels of variables inside defaults.
 const MAX_NESTING: usize = 8;
 
@@ -44,6 +44,8 @@ struct VariableExpander {
     /// The doubts about the current object, each with the name of its variable.
     doubts: BTreeSet<(String, VariableDoubt)>,
     written_bytes: usize,
+    /// Whether a variable without a value or a default stays as it is written.
+    keeps_unknown: bool,
 }
 
 /// Substitutes in the text of each object and parses it again, so that a variable may become a number or a list.
@@ -61,7 +63,11 @@ pub(super) fn substitute(
     let Some(printed) = traced.printed.as_ref().filter(|_| has_variables) else {
         return Ok(());
     };
-    for object in traced.objects.iter_mut().filter(|object| !is_exempt(object)) {
+    for object in traced
+        .objects
+        .iter_mut()
+        .filter(|object| !is_exempt_from_substitution(object))
+    {
         let text = printed.document_text(object);
         if !text.contains('$') {
             continue;
@@ -94,10 +100,30 @@ pub(super) fn substitute(
     Ok(())
 }
 
-fn is_exempt(object: &Node) -> bool {
-    let maps = ["metadata.labels", "metadata.annotations"];
-    maps.iter()
-        .any(|path| object.at(path).child(SWITCH).text("") == "disabled")
+/// Substitutes in objects that were not built, and leaves unknown variables as they are. `None` if they grow too large.
+pub(crate) fn substitute_known<'a>(
+    objects: impl Iterator<Item = &'a mut Rc<Node>>,
+    variables: &BTreeMap<&str, &Node>,
+) -> Option<()> {
+    let values = variables
+        .iter()
+        .map(|(name, value)| ((*name).to_owned(), Some(value.text("").replace('\n', ""))));
+    let mut expander = VariableExpander {
+        values: values.collect(),
+        keeps_unknown: true,
+        ..VariableExpander::default()
+    };
+    objects
+        .filter(|object| !is_exempt_from_substitution(object) && has_variable(object))
+        .try_for_each(|object| expander.expand_tree(Rc::make_mut(object), variables).ok())
+}
+
+fn has_variable(node: &Node) -> bool {
+    match &node.kind {
+        NodeKind::Scalar(scalar) => scalar.text.contains("${"),
+        NodeKind::List(items) => items.iter().any(has_variable),
+        NodeKind::Map(entries) => entries.iter().any(|entry| has_variable(&entry.value)),
+    }
 }
 
 /// The first value of an object that uses each variable.
@@ -170,6 +196,34 @@ impl VariableExpander {
         }
     }
 
+    fn expand_tree(&mut self, node: &mut Node, variables: &BTreeMap<&str, &Node>) -> Result<(), OutputTooLarge> {
+        let scalar = match &mut node.kind {
+            NodeKind::List(items) => return items.iter_mut().try_for_each(|item| self.expand_tree(item, variables)),
+            NodeKind::Map(entries) => {
+                return entries
+                    .iter_mut()
+                    .try_for_each(|entry| self.expand_tree(&mut entry.value, variables));
+            }
+            NodeKind::Scalar(scalar) => scalar,
+        };
+        let Some((before, expression)) = scalar.text.split_once("${") else {
+            return Ok(());
+        };
+        if let Some(value) = variables
+            .get(split_name(expression).0)
+            .filter(|_| !scalar.text.contains('\n'))
+        {
+            node.span = value.span;
+        }
+        // Kustomize drops the quotes around a variable, so its value may become a number.
+        scalar.plain |= before.is_empty();
+
+        let mut expanded = String::new();
+        self.expand(&scalar.text, 0, &mut expanded)?;
+        scalar.text = expanded.into();
+        Ok(())
+    }
+
     fn expand(&mut self, mut text: &str, depth: usize, out: &mut String) -> Result<(), OutputTooLarge> {
         while let Some((before, rest)) = text.split_once('$') {
             self.write(before, out)?;
@@ -194,6 +248,9 @@ impl VariableExpander {
             .iter()
             .find_map(|operator| operation.strip_prefix(operator));
         let is_supported = depth < MAX_NESTING && (operation.is_empty() || default.is_some());
+        if self.keeps_unknown && !(is_supported && (default.is_some() || self.values.contains_key(name))) {
+            return self.write(&format!("${{{expression}}}"), out);
+        }
         let doubt = match self.values.get(name).cloned() {
             Some(None) => VariableDoubt::Secret,
             None if self.unread.is_some() && default.is_none() => VariableDoubt::Unread,

@@ -25,6 +25,27 @@ pub(super) fn list_sync_paths(deployer: &FoundDeployer, referenced: &ReferencedO
     }
 }
 
+/// What the fields of a deployer say about its files and its destination, without a build.
+#[derive(Clone)]
+pub(crate) struct DeployerTarget {
+    pub paths: Vec<String>,
+    pub namespace: Option<String>,
+    pub cluster: Option<String>,
+}
+
+impl DeployerTarget {
+    pub(crate) fn of(object: &Node) -> Option<Self> {
+        DeployerType::of(object)?;
+        let deployer = FoundDeployer::new(object.clone(), None, 1)?;
+        let uses = list_sync_paths(&deployer, &ReferencedObjects::default());
+        Some(Self {
+            paths: uses.into_iter().map(|used| used.path).collect(),
+            namespace: deployer.target_namespace().map(str::to_owned),
+            cluster: deployer.target_cluster(),
+        })
+    }
+}
+
 /// The builds of a deployer, and what their translation read, assumed and left out.
 pub(super) struct TranslatedDeployer {
     pub requests: Vec<GapResult<BuildRequest>>,

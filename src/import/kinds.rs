@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::knowledge::catalog::catalog;
 use crate::kubernetes::kinds::WORKLOADS;
+pub(super) use crate::kubernetes::kinds::group_and_kind;
 use crate::kubernetes::tree::array_or_empty;
 use crate::kubernetes::versions::is_built_in;
 use crate::scan::coverage::kinds::{BUILT_IN, is_covered};
@@ -42,14 +43,6 @@ pub(crate) fn listed_kinds() -> impl Iterator<Item = (&'static str, &'static str
 }
 
 /// The API group and the kind of an object, or of a reference to its owner.
-pub(super) fn group_and_kind(object: &Value) -> (&str, &str) {
-    let group = object["apiVersion"]
-        .as_str()
-        .and_then(|version| version.split_once('/'))
-        .map_or("", |parts| parts.0);
-    (group, object["kind"].as_str().unwrap_or_default())
-}
-
 pub(super) fn has_pods(object: &Value) -> bool {
     let (group, kind) = group_and_kind(object);
     WORKLOADS

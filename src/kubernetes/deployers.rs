@@ -1,6 +1,7 @@
 //! The kinds of objects that deploy further objects.
 
 use super::tree::ObjectTree;
+use crate::document::Node;
 
 /// A deployer of Flux or Argo CD.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,4 +31,13 @@ impl DeployerType {
 /// Whether it is a HelmChart of k3s, which installs a chart too. `--build` does not expand it.
 pub(crate) fn is_k3s_chart(object: &impl ObjectTree) -> bool {
     object.text("kind") == "HelmChart" && object.text("apiVersion").starts_with("helm.cattle.io/")
+}
+
+/// The label or annotation that exempts an object from Flux's `postBuild` with the value `disabled`.
+pub(crate) const SUBSTITUTION_SWITCH: &str = "kustomize.toolkit.fluxcd.io/substitute";
+
+pub(crate) fn is_exempt_from_substitution(object: &Node) -> bool {
+    let maps = ["metadata.labels", "metadata.annotations"];
+    maps.iter()
+        .any(|path| object.at(path).child(SUBSTITUTION_SWITCH).text("") == "disabled")
 }

@@ -1,7 +1,10 @@
 //! Follows the paths of a catalog's row through an object.
 
+use serde_json::Value;
+
 use super::tree::ObjectTree;
 use crate::knowledge::catalog::paths::{FieldPath, FieldPaths};
+use crate::knowledge::catalog::rows::{BackupRow, NamedStorage};
 
 const OFF_WORDS: [&str; 5] = ["", "0", "false", "no", "off"];
 
@@ -99,5 +102,36 @@ impl<'a, T: ObjectTree> RowFields<'a, T> {
             self.all(paths)
         };
         entries.into_iter().map(|entry| self.within(entry)).collect()
+    }
+}
+
+impl<'a> RowFields<'a, Value> {
+    /// The settings of the storage to which a schedule writes, or null.
+    pub(crate) fn destination(&self, row: &BackupRow) -> &'a Value {
+        let Some(storage) = &row.storage else {
+            return self.entry;
+        };
+        let found = match self.text(&storage.name) {
+            Some(name) => self.find_storage(storage, name),
+            None => self.first(&storage.inline),
+        };
+        found.unwrap_or(Value::null())
+    }
+
+    /// The entries of a map, or the items of a list by their `name`.
+    pub(crate) fn storages(&self, storage: &NamedStorage) -> Vec<(&'a str, &'a Value)> {
+        let mut all = Vec::new();
+        for defined in self.all(&storage.within) {
+            match defined["name"].as_str() {
+                Some(name) => all.push((name, defined)),
+                None => all.extend(defined.entries()),
+            }
+        }
+        all
+    }
+
+    pub(crate) fn find_storage(&self, storage: &NamedStorage, name: &str) -> Option<&'a Value> {
+        let mut all = self.storages(storage).into_iter();
+        all.find_map(|(known, settings)| (known == name).then_some(settings))
     }
 }

@@ -1,5 +1,7 @@
 //! The kinds of objects that have pods.
 
+use super::tree::ObjectTree;
+
 /// The groups and kinds that have pods, in the order in which they get a contested name.
 pub(crate) const WORKLOADS: [(&str, &str); 10] = [
     ("apps", "Deployment"),
@@ -38,4 +40,10 @@ pub(crate) fn is_cluster_scoped(kind: &str) -> bool {
         ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration VolumeAttachment \
         VolumeAttributesClass VolumeSnapshotClass VolumeSnapshotContent";
     kind.starts_with("Cluster") && kind != "Cluster" || KINDS.split(' ').any(|own| own == kind)
+}
+
+/// The group is empty for the core API.
+pub(crate) fn group_and_kind(object: &serde_json::Value) -> (&str, &str) {
+    let (group, _) = object.text("apiVersion").split_once('/').unwrap_or_default();
+    (group, object.text("kind"))
 }

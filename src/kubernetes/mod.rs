@@ -1,7 +1,9 @@
 //! The meaning that Kubernetes gives to the fields of its objects.
 
+pub(crate) mod backup_clues;
 pub(crate) mod cloudnative_defaults;
 pub(crate) mod cloudnative_instances;
+pub(crate) mod data_hints;
 pub(crate) mod deployers;
 pub(crate) mod external_dns;
 pub(crate) mod fields;
@@ -9,6 +11,7 @@ pub(crate) mod kinds;
 pub(crate) mod lists;
 pub(crate) mod node_selection;
 pub(crate) mod requests;
+pub(crate) mod retention;
 pub(crate) mod scheduling;
 pub(crate) mod selector;
 pub(crate) mod service_hosts;

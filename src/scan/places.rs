@@ -77,3 +77,12 @@ impl Places {
 pub(crate) fn split_path(path: &str) -> (&str, &str) {
     path.split_at(path.rfind('/').map_or(0, |slash| slash + 1))
 }
+
+/// The name under which the rules see the output of a build, in the directory that was built.
+pub(crate) const BUILD_OUTPUT: &str = "built.yaml";
+
+/// The directory of the build that printed a file. `None` for a file of the repository.
+pub(crate) fn build_directory(files: &FileSet, file: u32) -> Option<&str> {
+    let (directory, name) = split_path(&files.sources.get(file as usize)?.name);
+    (name == BUILD_OUTPUT).then_some(directory)
+}

@@ -8,7 +8,8 @@ use super::results::BuildResults;
 use super::unknown_values::find_doubted_releases;
 use crate::build::repository::{display_name, is_refusal};
 use crate::build::{
-    BuildEntry, BuildGap, BuildOutput, BuildRepository, BuildRunner, ClusterChoice, ExpandedEntry, expand_entry,
+    BuildEntry, BuildGap, BuildName, BuildOutput, BuildRepository, BuildRunner, ClusterChoice, ExpandedEntry,
+    expand_entry,
 };
 use crate::cli::Failure;
 use crate::cli::build_progress::ProgressLine;
@@ -16,21 +17,25 @@ use crate::cli::excluded::Excluded;
 use crate::document::Source;
 use crate::scan::coverage::KUSTOMIZATION_NAMES;
 
-/// Fails for an entry that deploys nothing, because its check would pass whatever the cluster runs.
-pub(super) fn read_entry(
+/// Builds an entry for every cluster to which it deploys.
+pub(crate) fn expand_clusters(
     repository: &mut BuildRepository,
     runner: &BuildRunner,
     path: &Path,
     progress: &mut ProgressLine,
-) -> Result<ExpandedEntry, Failure> {
+) -> ExpandedEntry {
     let entry = BuildEntry {
         paths: vec![path.to_path_buf()],
         values: Vec::new(),
         clusters: ClusterChoice::All,
     };
-    let mut read = expand_entry(repository, runner, &entry, &mut |step| {
+    expand_entry(repository, runner, &entry, &mut |step| {
         progress.show(step.finished, step.known);
-    });
+    })
+}
+
+/// Fails for an entry that deploys nothing, because its check would pass whatever the cluster runs.
+pub(crate) fn require_manifests(mut read: ExpandedEntry, path: &Path) -> Result<ExpandedEntry, Failure> {
     if let Some(error) = read.error.take() {
         return Err(error.into());
     }
@@ -85,7 +90,11 @@ impl BuildResults {
             }
             // A refused build works in the cluster, which has the network and the plugins.
             if let Some(problem) = gap.failure.take_if(|problem| !is_refusal(problem)) {
-                return self.add_failure(label_in_entry(&build.label, entry), build.anchor, gap.used, problem);
+                let name = BuildName {
+                    label: label_in_entry(&build.label, entry),
+                    ..build.clone()
+                };
+                return self.add_failure(name, gap.used, problem);
             }
             // Excluding a vendored base must not hide that the whole overlay was not checked.
             if is_excluded(gap.span.file) {
@@ -97,7 +106,7 @@ impl BuildResults {
 }
 
 /// Clusters often give their deployers the same names.
-fn label_in_entry(label: &str, entry: &str) -> String {
+pub(crate) fn label_in_entry(label: &str, entry: &str) -> String {
     if Path::new(label).starts_with(entry) {
         label.to_owned()
     } else {

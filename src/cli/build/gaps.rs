@@ -7,6 +7,7 @@ use super::judge::count_entry_outputs;
 use super::results::BuildResults;
 use crate::build::BuildGap;
 use crate::build::field::encloses;
+use crate::diagnostics::Place;
 use crate::diagnostics::gap::{CoverageGap, GapReason};
 use crate::document::Span;
 use crate::knowledge::placeholders::has_placeholder;
@@ -38,6 +39,16 @@ impl BuildResults {
             }));
         }
         gaps.extend(added);
+    }
+
+    /// The sources of the builds that gave no output because of the gap at a place.
+    pub(crate) fn unbuilt_sources(&self, place: Span) -> BTreeSet<u32> {
+        let of_gaps = self.gaps.iter().filter(|gap| gap.span == place).map(|gap| &gap.used);
+        let failures = self.failures.iter();
+        let of_failures = failures
+            .filter(|failure| failure.name.anchor == place || failure.problem.primary.place == Place::Span(place))
+            .map(|failure| &failure.used);
+        of_gaps.chain(of_failures).flatten().copied().collect()
     }
 
     /// The places of the gaps that leave a part of a build with a changed file unchecked.

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::build::release::{ChartLocation, ChartRelease, ValuesLayer};
 use crate::build::repository::{BuildRepository, directory_of, display_name};
 use crate::build::secrets::all_texts;
-use crate::build::{ReferencedObjects, find_lone_release};
+use crate::build::{BuildOwner, DeployedName, ReferencedObjects, find_lone_release};
 use crate::cli::chart_settings::ChartSettings;
 use crate::cli::paths;
 use crate::diagnostics::gap::{CoverageGap, GapReason};
@@ -23,6 +23,7 @@ pub(super) struct CheckedRelease {
     pub label: String,
     /// The name of the object that installs the chart.
     pub declared_at: Option<Span>,
+    pub owner: Option<BuildOwner>,
     /// The sources that this object is made from.
     pub declared_by: BTreeSet<u32>,
     /// If a chart made the object: the releases that charts made on the way to this one, and itself.
@@ -38,6 +39,7 @@ impl CheckedRelease {
             directory: directory.to_path_buf(),
             label: display_name(directory),
             declared_at: None,
+            owner: None,
             declared_by: BTreeSet::new(),
             lineage: Vec::new(),
             defaults_of: None,
@@ -84,6 +86,8 @@ impl CheckedRelease {
         };
         checked.release = release;
         checked.declared_at = Some(name.span);
+        let file = files.sources[object.span.file as usize].name.clone();
+        checked.owner = Some(BuildOwner::InBuild(file, DeployedName::of(object)));
         checked.label += &format!(" for {} {}", object.text("kind"), name.string()?);
         Some(checked)
     }
@@ -98,6 +102,11 @@ impl CheckedRelease {
         };
         repository.has_read(&self.directory.join("Chart.yaml")) || self.release.values.iter().any(is_read)
     }
+}
+
+/// The label of the build of a configured chart.
+pub(crate) fn label_of_settings(settings: &ChartSettings) -> String {
+    CheckedRelease::from_settings(settings).label
 }
 
 /// Whether a value of a HelmRelease is a variable of Flux. A chart would read `replicas: ${COUNT}` as 0.

@@ -7,7 +7,7 @@ use super::judge::{BuildsToJudge, EntryEnvironment, judge_outputs, trace_finding
 use crate::build::record::span_of;
 use crate::build::repository::is_refusal;
 use crate::build::secrets::{self, SecretMask};
-use crate::build::{BuildAssumption, BuildGap, BuildOutput};
+use crate::build::{BuildAssumption, BuildGap, BuildName, BuildOutput};
 use crate::cli::excluded::Excluded;
 use crate::cli::output::Console;
 use crate::cli::{Failure, paths};
@@ -30,8 +30,7 @@ pub(crate) fn is_build_failure(finding: &Diagnostic) -> bool {
 
 /// A build that gave no output.
 pub(super) struct FailedBuild {
-    pub label: String,
-    pub anchor: Span,
+    pub name: BuildName,
     pub used: BTreeSet<u32>,
     pub problem: Diagnostic,
 }
@@ -79,23 +78,22 @@ impl BuildResults {
         self.outputs.push(output);
     }
 
-    pub(super) fn add_failure(&mut self, label: String, anchor: Span, used: BTreeSet<u32>, mut problem: Diagnostic) {
+    pub(super) fn add_failure(&mut self, name: BuildName, used: BTreeSet<u32>, mut problem: Diagnostic) {
         if is_refusal(&problem) {
             problem.fix = problem
                 .fix
                 .map(|fix| format!("{fix}, or skip this build with `exclude` in .hagen.yaml"));
         }
-        self.failures.push(FailedBuild {
-            label,
-            anchor,
-            used,
-            problem,
-        });
+        self.failures.push(FailedBuild { name, used, problem });
     }
 
     pub(crate) fn is_empty(&self) -> bool {
         let has_objects = self.outputs.iter().any(|output| !output.files.files.is_empty());
         !has_objects && self.replaced.is_empty() && self.failures.is_empty() && self.gaps.is_empty()
+    }
+
+    pub(crate) fn labelled_outputs(&self) -> impl Iterator<Item = (&str, &FileSet)> {
+        self.outputs.iter().map(|output| (output.label.as_str(), &output.files))
     }
 
     pub(crate) fn failure_count(&self) -> usize {
@@ -155,7 +153,8 @@ impl BuildResults {
         if self.is_empty() {
             return Ok(());
         }
-        found.retain(|finding| !self.replaces(span_of(&finding.primary.place).file));
+        // K8134 is about the text before Flux substitutes it, which an output no longer shows.
+        found.retain(|finding| finding.id == "K8134" || !self.replaces(span_of(&finding.primary.place).file));
         // A file behind a generator is still judged where it lies.
         let place = |finding: &Diagnostic| (finding.id.clone(), span_of(&finding.primary.place).file);
         let reported: BTreeSet<_> = found.iter().map(place).collect();
@@ -193,17 +192,14 @@ impl BuildResults {
             findings.retain(is_new);
             merged.add_build(&output.label, findings, &secrets::object_names(&output.files));
         }
-        for FailedBuild {
-            label, anchor, problem, ..
-        } in &self.failures
-        {
+        for FailedBuild { name, problem, .. } in &self.failures {
             let mut problem = problem.clone();
             if !is_shown(&problem.primary.place) {
-                let cause = std::mem::replace(&mut problem.primary.place, Place::Span(*anchor));
+                let cause = std::mem::replace(&mut problem.primary.place, Place::Span(name.anchor));
                 problem = problem.also(cause, "the cause");
             }
             // A cause that several builds share may be old in one of them and new in another.
-            found.push(name_builds(problem, &[label]));
+            found.push(name_builds(problem, &[&name.label]));
         }
         found.extend(merged.into_findings());
         let labels = found

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
 
-use super::entries::read_entry;
+use super::entries::{expand_clusters, require_manifests};
 use super::judge::count_entry_outputs;
 use super::releases::{CheckedRelease, chart_sources, find_missing_paths, index_sources};
 use super::results::{BuildResults, FailedBuild};
@@ -14,9 +14,14 @@ use crate::build::record::span_of;
 use crate::build::release::ValuesLayer;
 use crate::build::repository::{BuildRepository, FormerFiles, directory_of, display_name, is_refusal, start_of};
 use crate::build::runner::JobError;
-use crate::build::{BuildGap, BuildName, BuildOutput, BuildRunner, ChartDirectory, ReferencedObjects, helm, kustomize};
+use crate::build::{
+    BuildGap, BuildName, BuildOutput, BuildOwner, BuildRunner, ChartDirectory, ExpandedEntry, ReferencedObjects, helm,
+    kustomize,
+};
 use crate::cli::args::Check;
 use crate::cli::build_progress::ProgressLine;
+use crate::cli::chart_settings::ChartSettings;
+use crate::cli::excluded::Excluded;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Span};
@@ -63,7 +68,7 @@ pub(crate) fn build_all<'a>(
 
     let mut results = BuildResults::default();
     for path in BTreeSet::from_iter(args.entries.iter().map(|path| paths::normalize(path))) {
-        match read_entry(&mut repository, runner, &path, &mut progress) {
+        match require_manifests(expand_clusters(&mut repository, runner, &path, &mut progress), &path) {
             Ok(read) => results.add_entry(&path, read, &repository.sources, &args.excluded),
             // The change may add or repair the entry.
             Err(_) if is_former => {}
@@ -71,9 +76,58 @@ pub(crate) fn build_all<'a>(
         }
     }
 
+    let targets = BuildTargets {
+        files,
+        excluded: &args.excluded,
+        charts: &args.charts,
+    };
+    let results = build_unreached(&mut repository, runner, &targets, results)?;
+    Ok(BuildResults {
+        sources: repository.sources,
+        ..results
+    })
+}
+
+/// The files in which to look for Kustomizations, charts and releases.
+pub(crate) struct BuildTargets<'a> {
+    /// The sources of the repository begin with those of this set.
+    pub files: &'a FileSet,
+    pub excluded: &'a Excluded,
+    pub charts: &'a [ChartSettings],
+}
+
+/// Builds what a check without entries builds. As in an entry, a build without output is a gap.
+pub(crate) fn build_roots(
+    repository: &mut BuildRepository,
+    runner: &BuildRunner,
+    targets: &BuildTargets<'_>,
+) -> Result<ExpandedEntry, Failure> {
+    let results = build_unreached(repository, runner, targets, BuildResults::default())?;
+    let failures = results.failures.into_iter().map(|failure| BuildGap {
+        build: Some(failure.name),
+        used: failure.used,
+        ..BuildGap::from_problem(GapReason::Failure, &failure.problem)
+    });
+    Ok(ExpandedEntry {
+        outputs: results.outputs,
+        gaps: results.gaps.into_iter().chain(failures).collect(),
+        secrets: results.secrets,
+        abandoned: results.abandoned,
+        ..ExpandedEntry::default()
+    })
+}
+
+/// Adds the Kustomizations and charts that the entries in `results` do not reach.
+fn build_unreached(
+    repository: &mut BuildRepository,
+    runner: &BuildRunner,
+    targets: &BuildTargets<'_>,
+    results: BuildResults,
+) -> Result<BuildResults, Failure> {
+    let files = targets.files;
     let used = results.outputs.iter().flat_map(|output| &output.used);
     let mut queue = BuildQueue {
-        args,
+        targets,
         repository,
         runner,
         reached: used.chain(&results.abandoned).copied().collect(),
@@ -87,13 +141,10 @@ pub(crate) fn build_all<'a>(
     queue.build_releases(releases)?;
     queue.add_missing_paths(files);
     for failure in &mut queue.results.failures {
-        failure.problem.about = Some(identify_failure(&queue.repository, failure));
+        failure.problem.about = Some(identify_failure(queue.repository, failure));
         queue.results.abandoned.extend(&failure.used);
     }
-    Ok(BuildResults {
-        sources: queue.repository.sources,
-        ..queue.results
-    })
+    Ok(queue.results)
 }
 
 /// Names a build and the way in which it fails. It is a hash, because an address or a message may hold a secret.
@@ -105,7 +156,7 @@ fn identify_failure(repository: &BuildRepository, failure: &FailedBuild) -> Stri
             .get(span.start as usize..span.end as usize)
             .unwrap_or_default()
     };
-    let file = paths::normalize(Path::new(&repository.sources[failure.anchor.file as usize].name));
+    let file = paths::normalize(Path::new(&repository.sources[failure.name.anchor.file as usize].name));
     // Line numbers move, and a remote base gets new versions.
     let entry = text(span_of(&failure.problem.primary.place))
         .split('?')
@@ -115,13 +166,13 @@ fn identify_failure(repository: &BuildRepository, failure: &FailedBuild) -> Stri
     format!(
         "{}:{:.12}",
         paths::relative_to(&repository.top, &file),
-        hash_parts(&[text(failure.anchor), &cause])
+        hash_parts(&[text(failure.name.anchor), &cause])
     )
 }
 
 struct BuildQueue<'a> {
-    args: &'a Check,
-    repository: BuildRepository,
+    targets: &'a BuildTargets<'a>,
+    repository: &'a mut BuildRepository,
     runner: &'a BuildRunner,
     /// The files that an entry reads. They are not built a second time without their deployer.
     reached: BTreeSet<u32>,
@@ -134,11 +185,17 @@ struct BuildQueue<'a> {
 impl BuildQueue<'_> {
     fn build_overlays(&mut self) -> Result<(), Failure> {
         let reached = self.reached_paths();
-        let is_skipped = |path: &Path| self.args.excluded.has(path) || reached.contains(path);
-        for (path, file) in kustomize::find_top_level(&mut self.repository, is_skipped) {
-            let collected = kustomize::collect_overlay(&mut self.repository, &path, file);
-            let directory = directory_of(&path);
-            self.add_job(display_name(directory), directory, start_of(file), collected);
+        let is_skipped = |path: &Path| self.targets.excluded.has(path) || reached.contains(path);
+        for (path, file) in kustomize::find_top_level(self.repository, is_skipped) {
+            let collected = kustomize::collect_overlay(self.repository, &path, file);
+            let directory = display_name(directory_of(&path));
+            let name = BuildName {
+                label: directory.clone(),
+                directory,
+                anchor: start_of(file),
+                owner: None,
+            };
+            self.add_job(name, collected);
         }
         self.run_jobs()
     }
@@ -151,7 +208,7 @@ impl BuildQueue<'_> {
     }
 
     fn index_chart_sources(&mut self, files: &FileSet) {
-        if self.args.chart_directory.is_some() {
+        if self.repository.charts.is_given() {
             let raw = chart_sources(files).filter(|object| !self.results.replaced.contains(&object.span.file));
             let built = self
                 .results
@@ -162,17 +219,9 @@ impl BuildQueue<'_> {
         }
     }
 
-    fn add_job(&mut self, label: String, path: &Path, anchor: Span, collected: CollectedJob) {
+    fn add_job(&mut self, name: BuildName, collected: CollectedJob) {
         self.results.secrets.extend(collected.record.secrets.iter().cloned());
-        let directory = display_name(path);
-        self.jobs.push((
-            BuildName {
-                label,
-                directory,
-                anchor,
-            },
-            collected,
-        ));
+        self.jobs.push((name, collected));
     }
 
     fn add_release(&mut self, release: &CheckedRelease) {
@@ -180,19 +229,26 @@ impl BuildQueue<'_> {
         let anchor = release
             .declared_at
             .unwrap_or_else(|| start_of(self.repository.source_index(&path)));
-        let mut collected = CollectedJob::from_release(&mut self.repository, &release.release, anchor);
+        let mut collected = CollectedJob::from_release(self.repository, &release.release, anchor);
         collected.record.used.extend(&release.declared_by);
+        let name = BuildName {
+            label: release.label.clone(),
+            directory: display_name(&release.directory),
+            anchor,
+            owner: release.owner.clone(),
+        };
         if let Err(problem) = &collected.job
-            && self.args.chart_directory.is_some()
+            && self.repository.may_leave_parts_out()
             && !collected.record.missing_charts.is_empty()
         {
             self.results.abandoned.extend(&collected.record.used);
             return self.results.gaps.push(BuildGap {
+                build: Some(name),
                 used: collected.record.used,
                 ..BuildGap::from_problem(GapReason::MissingChart, problem)
             });
         }
-        self.add_job(release.label.clone(), &release.directory, anchor, collected);
+        self.add_job(name, collected);
     }
 
     fn run_jobs(&mut self) -> Result<(), Failure> {
@@ -200,19 +256,19 @@ impl BuildQueue<'_> {
         let run = |(name, CollectedJob { record, job })| {
             let outcome = job
                 .map_err(JobError::Failed)
-                .and_then(|job| self.runner.run(&self.repository, job, None));
+                .and_then(|job| self.runner.run(self.repository, job, None));
             (name, record, outcome)
         };
         for (name, mut record, outcome) in jobs.map(run).collect::<Vec<_>>() {
             match outcome {
                 Ok(printed) => {
-                    self.results.gaps.append(&mut record.gaps);
+                    self.results.gaps.extend_from_slice(&record.gaps);
                     self.results.assumptions.extend(record.assumptions.drain(..));
                     self.results
                         .add_output(BuildOutput::from_printed(name, record, printed));
                 }
                 Err(JobError::Failed(problem)) => {
-                    self.results.add_failure(name.label, name.anchor, record.used, *problem);
+                    self.results.add_failure(name, record.used, *problem);
                 }
                 Err(JobError::MissingProgram(error)) => return Err(error.into()),
                 Err(JobError::TooLate) => unreachable!("these jobs have no deadline"),
@@ -248,12 +304,11 @@ impl BuildQueue<'_> {
             };
             for object in release_objects(&output.files) {
                 let sources = self.chart_sources.as_ref();
-                let Some(mut release) =
-                    CheckedRelease::from_object(&mut self.repository, sources, &output.files, object)
+                let Some(mut release) = CheckedRelease::from_object(self.repository, sources, &output.files, object)
                 else {
                     continue;
                 };
-                let is_excluded = self.args.excluded.has(&release.directory.join("Chart.yaml"));
+                let is_excluded = self.targets.excluded.has(&release.directory.join("Chart.yaml"));
                 if is_excluded || nested.len() == MAX_NESTED_RELEASES {
                     continue;
                 }
@@ -262,7 +317,7 @@ impl BuildQueue<'_> {
                 if !parent.lineage.contains(&release.label) {
                     release.lineage = parent.lineage.iter().chain([&release.label]).cloned().collect();
                     release.defaults_of.clone_from(&parent.defaults_of);
-                    nested.push(with_source_spans(release, output, &self.repository));
+                    nested.push(with_source_spans(release, output, self.repository));
                 }
             }
         }
@@ -286,30 +341,33 @@ impl BuildQueue<'_> {
         });
         let unused = BTreeSet::from_iter(unused.map(|release| &release.label));
         self.results.outputs.retain(|output| !unused.contains(&output.label));
-        self.results.failures.retain(|failure| !unused.contains(&failure.label));
+        self.results
+            .failures
+            .retain(|failure| !unused.contains(&failure.name.label));
     }
 
     /// Many charts fail with their defaults, because they require a value.
     fn advise_values_files(&mut self, built: &[CheckedRelease]) {
         let undeclared = built.iter().filter(|release| release.declared_at.is_none());
         let labels = BTreeSet::from_iter(undeclared.map(|release| &release.label));
-        for FailedBuild {
-            label, anchor, problem, ..
-        } in &mut self.results.failures
-        {
+        for FailedBuild { name, problem, .. } in &mut self.results.failures {
             // A missing dependency has a line of its own, and no value repairs it.
-            let is_of_helm = !is_refusal(problem) && span_of(&problem.primary.place) == *anchor;
-            if let Some(fix) = problem.fix.as_mut().filter(|_| is_of_helm && labels.contains(&*label)) {
+            let is_of_helm = !is_refusal(problem) && span_of(&problem.primary.place) == name.anchor;
+            if let Some(fix) = problem
+                .fix
+                .as_mut()
+                .filter(|_| is_of_helm && labels.contains(&name.label))
+            {
                 fix.push_str("; name its values files under `charts` in .hagen.yaml");
             }
         }
     }
 
     fn add_missing_paths(&mut self, files: &FileSet) {
-        let mut gaps = find_missing_paths(&self.repository, files);
+        let mut gaps = find_missing_paths(self.repository, files);
         gaps.retain(|gap| !self.results.replaced.contains(&gap.span.file));
         for output in &self.results.outputs[count_entry_outputs(&self.results.environments)..] {
-            for mut gap in find_missing_paths(&self.repository, &output.files) {
+            for mut gap in find_missing_paths(self.repository, &output.files) {
                 gap.span = output.source_span(&self.repository.sources, gap.span);
                 gaps.push(gap);
             }
@@ -320,13 +378,13 @@ impl BuildQueue<'_> {
     /// Every set of values for a checked chart; the defaults for a chart without one.
     fn find_releases(&mut self, files: &FileSet) -> Vec<CheckedRelease> {
         let reached = self.reached_paths();
-        let repository = &mut self.repository;
-        let is_wanted = |release: &CheckedRelease| !self.args.excluded.has(&release.directory.join("Chart.yaml"));
+        let repository = &mut *self.repository;
+        let is_wanted = |release: &CheckedRelease| !self.targets.excluded.has(&release.directory.join("Chart.yaml"));
         let read = |repository: &mut BuildRepository, files: &FileSet, object: &Node| {
             CheckedRelease::from_object(repository, self.chart_sources.as_ref(), files, object).filter(is_wanted)
         };
         let mut releases: Vec<_> = self
-            .args
+            .targets
             .charts
             .iter()
             .map(CheckedRelease::from_settings)
@@ -334,7 +392,7 @@ impl BuildQueue<'_> {
             .collect();
         for object in release_objects(files).filter(|object| !self.results.replaced.contains(&object.span.file)) {
             let is_excluded = self
-                .args
+                .targets
                 .excluded
                 .has(Path::new(&files.sources[object.span.file as usize].name));
             if let Some(release) =
@@ -385,6 +443,9 @@ fn with_source_spans(
         }
     }
     release.declared_at.iter_mut().for_each(to_source);
+    if let Some(BuildOwner::InBuild(holder, _)) = &mut release.owner {
+        holder.clone_from(&output.label);
+    }
     CheckedRelease {
         label: format!("{} of {}", release.label, output.label),
         declared_by: output.used.clone(),

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::clues::BackupClues;
 use super::dump_targets::DumpTargets;
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
 use super::possible::{BackupReach, PossibleBackup};
@@ -21,6 +20,7 @@ use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::image::image_program;
 use crate::knowledge::keys::has_word;
+use crate::kubernetes::backup_clues::BackupClues;
 use crate::kubernetes::service_hosts::service_behind;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::backups::steps::{JobStep, StepDump};

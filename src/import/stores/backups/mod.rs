@@ -1,6 +1,5 @@
 //! Imports the backups that CronJobs and Velero make of stores and claims. Each needs evidence that it holds that data.
 
-mod clues;
 mod cron_jobs;
 mod dump_targets;
 mod found;

@@ -5,7 +5,6 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::clues::BackupClues;
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
 use super::longhorn::has_other_driver;
 use super::subjects::BackupSubjects;
@@ -14,6 +13,7 @@ use crate::import::draft::Draft;
 use crate::import::objects::NamespaceObjects;
 use crate::import::origins::Origin;
 use crate::knowledge::engines::{EngineFamily, KnownEngine};
+use crate::kubernetes::backup_clues::BackupClues;
 
 /// Further doubts about the same data would change no verdict.
 const MAX_DOUBTS: usize = 3;

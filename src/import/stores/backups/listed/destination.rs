@@ -6,8 +6,7 @@ use super::ListedBackup;
 use crate::blueprint::declared_stores::DeclaredBackup;
 use crate::import::naming::is_name;
 use crate::import::stores::object_store::locate_endpoint;
-use crate::knowledge::catalog::rows::{LogUpload, NamedStorage};
-use crate::kubernetes::tree::ObjectTree;
+use crate::knowledge::catalog::rows::LogUpload;
 
 /// How close a backup is to its datastore. More failures destroy an earlier variant.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -22,14 +21,7 @@ enum BackupDistance {
 impl<'a> ListedBackup<'a> {
     /// The settings of the storage to which the schedule writes, or null.
     pub(super) fn destination(&self) -> &'a Value {
-        let Some(storage) = &self.row.storage else {
-            return self.fields.entry;
-        };
-        let found = match self.fields.text(&storage.name) {
-            Some(name) => self.find_storage(storage, name),
-            None => self.fields.first(&storage.inline),
-        };
-        found.unwrap_or(Value::null())
+        self.fields.destination(self.row)
     }
 
     /// The storage that the log names, or else the only storage or the main storage.
@@ -39,29 +31,12 @@ impl<'a> ListedBackup<'a> {
             return Some(self.destination());
         };
         if let Some(name) = self.fields.text(&log.storage) {
-            return self.find_storage(storage, name);
+            return self.fields.find_storage(storage, name);
         }
-        let all = self.storages(storage);
+        let all = self.fields.storages(storage);
         all.iter()
             .map(|(_, settings)| *settings)
             .find(|settings| all.len() == 1 || self.fields.within(settings).is_on(&log.main))
-    }
-
-    /// The entries of a map, or the items of a list by their `name`.
-    fn storages(&self, storage: &NamedStorage) -> Vec<(&'a str, &'a Value)> {
-        let mut all = Vec::new();
-        for defined in self.fields.all(&storage.within) {
-            match defined["name"].as_str() {
-                Some(name) => all.push((name, defined)),
-                None => all.extend(defined.entries()),
-            }
-        }
-        all
-    }
-
-    fn find_storage(&self, storage: &NamedStorage, name: &str) -> Option<&'a Value> {
-        let mut all = self.storages(storage).into_iter();
-        all.find_map(|(known, settings)| (known == name).then_some(settings))
     }
 
     pub(super) fn locate(&self, destination: &'a Value, backup: &mut DeclaredBackup) {

@@ -1,7 +1,6 @@
 //! Reads the backups that the catalog describes.
 
 mod destination;
-mod retention;
 mod runs;
 
 use std::collections::BTreeSet;
@@ -20,9 +19,9 @@ use crate::knowledge::catalog::rows::{BackupRow, ClaimSelection, DatabaseFilter}
 use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::units::Duration;
 use crate::kubernetes::fields::RowFields;
+use crate::kubernetes::retention::read_retention;
 use crate::kubernetes::selector::selects_labels;
 use crate::kubernetes::tree::ObjectTree;
-use retention::read_retention;
 use runs::{ListedRun, ListedRunState, find_runs};
 
 const FIND_CAUSE: &str = "find out from its status and its logs why the latest runs fail";

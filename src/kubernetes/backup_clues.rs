@@ -18,7 +18,7 @@ const HELPER_WORDS: &str = "class classes controller crd crds operator restore s
 
 /// The words of some texts, in lower case.
 #[derive(Default)]
-pub(super) struct BackupClues {
+pub(crate) struct BackupClues {
     /// The runs of letters and digits: `db-0.shop` has `db`, `0` and `shop`.
     words: BTreeSet<String>,
     /// The names and hosts, each also without a pod's number and without the cluster's domain.
@@ -40,7 +40,7 @@ fn strip_ordinal(name: &str) -> Option<&str> {
 }
 
 impl BackupClues {
-    pub(super) fn add_text(&mut self, text: &str) {
+    pub(crate) fn add_text(&mut self, text: &str) {
         let text = text.to_ascii_lowercase();
         let code = text.lines().filter(|line| !line.trim_start().starts_with('#'));
         for name in code.flat_map(|line| line.split(|c: char| !c.is_ascii_alphanumeric() && !"-.".contains(c))) {
@@ -56,18 +56,18 @@ impl BackupClues {
         }
     }
 
-    pub(super) fn add_name(&mut self, name: &str) {
+    pub(crate) fn add_name(&mut self, name: &str) {
         self.names.insert(name.to_owned());
     }
 
     /// A key or the name of a variable tells a purpose, but names no object.
-    pub(super) fn add_key(&mut self, key: &str) {
+    pub(crate) fn add_key(&mut self, key: &str) {
         let words = key.split(|c: char| !c.is_ascii_alphanumeric());
         self.words.extend(words.map(str::to_ascii_lowercase));
     }
 
     /// Adds keys and texts, without prose and the sections that are switched off.
-    pub(super) fn add_value(&mut self, value: &Value) {
+    pub(crate) fn add_value(&mut self, value: &Value) {
         self.add_text(value.text(""));
         value.items().iter().for_each(|item| self.add_value(item));
         for (key, inner) in value.entries() {
@@ -79,29 +79,29 @@ impl BackupClues {
     }
 
     /// `list` has words between spaces.
-    pub(super) fn has_any(&self, list: &str) -> bool {
+    pub(crate) fn has_any(&self, list: &str) -> bool {
         list.split(' ').any(|word| self.words.contains(word))
     }
 
-    pub(super) fn has_name(&self, name: &str) -> bool {
+    pub(crate) fn has_name(&self, name: &str) -> bool {
         !name.is_empty() && self.names.contains(name)
     }
 
-    pub(super) fn mentions_backup(&self) -> bool {
+    pub(crate) fn mentions_backup(&self) -> bool {
         self.words.iter().any(|word| is_backup_word(word))
     }
 
-    pub(super) fn mentions_schedule(&self) -> bool {
+    pub(crate) fn mentions_schedule(&self) -> bool {
         self.has_any("cron cronjob cronjobs frequency schedule schedules")
     }
 
     /// Whether these words, as the name of something, say that it makes backups.
-    pub(super) fn names_backup(&self) -> bool {
+    pub(crate) fn names_backup(&self) -> bool {
         self.mentions_backup() && !self.has_any(HELPER_WORDS)
     }
 
     /// The engines that these words name, as `postgres-backup` and `mysqldump` do.
-    pub(super) fn engines(&self) -> impl Iterator<Item = &'static KnownEngine> {
+    pub(crate) fn engines(&self) -> impl Iterator<Item = &'static KnownEngine> {
         catalog().engines.iter().filter(|engine| {
             let mut names = engine.images.iter().chain([&engine.name]);
             names.any(|name| self.words.iter().any(|word| word.trim_end_matches("dump") == name))

@@ -18,7 +18,7 @@ const PERIODS: [(&str, u64); 5] = [
 ];
 
 /// `gap` is the time between two runs.
-pub(super) fn read_retention(
+pub(crate) fn read_retention(
     row: &BackupRow,
     fields: &RowFields<'_, Value>,
     gap: Option<Duration>,
