@@ -10,6 +10,7 @@ pub(crate) mod fields;
 pub(crate) mod kinds;
 pub(crate) mod lists;
 pub(crate) mod node_selection;
+pub(crate) mod operator_versions;
 pub(crate) mod requests;
 pub(crate) mod retention;
 pub(crate) mod scheduling;

@@ -176,7 +176,7 @@ fn join_steps(steps: &[String]) -> String {
 }
 
 /// `KIND/NAMESPACE/NAME` of an object of Kubernetes, without what is not written; nothing for other trees.
-fn object_name(tree: &Node) -> String {
+pub(super) fn object_name(tree: &Node) -> String {
     let text = |node: Option<&Node>| {
         node.and_then(Node::scalar)
             .map(|scalar| redact_name(&scalar.text).to_owned())

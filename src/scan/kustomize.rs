@@ -1,9 +1,11 @@
 //! Resolves the files that each Kustomization includes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use super::FileSet;
 use super::objects::{Object, all_objects, list_at, node_at, objects_of_kind, text_at};
+use super::placeholders::has_template_marker;
 use crate::document::Node;
 
 /// The files by their names, and the Kustomizations among them.
@@ -111,6 +113,30 @@ impl<'a> Kustomize<'a> {
             }
         }
         reached
+    }
+
+    /// The files that Flux or Argo CD applies from a path. The root of the repository is unknown, so the path matches
+    /// the end of a directory's name. A part with a wildcard or a placeholder matches any name.
+    pub(crate) fn applied_files(&self, path: &str, is_recursive: bool) -> BTreeSet<u32> {
+        let parts = path.rsplit('/').filter(|part| !matches!(*part, "" | "."));
+        let wanted: Vec<Option<&str>> = parts.map(|part| (!is_path_pattern(part)).then_some(part)).collect();
+        let mut applied = BTreeSet::new();
+        for (name, file) in self.names {
+            for (height, directory) in Path::new(name).ancestors().skip(1).enumerate() {
+                if ends_with_parts(directory, &wanted) && (height == 0 || is_recursive && !self.builds(directory)) {
+                    applied.insert(*file);
+                    let lists = self.kustomizations.get(file).into_iter().flatten();
+                    applied.extend(lists.flat_map(|list| self.included_files(*list)));
+                }
+            }
+        }
+        applied
+    }
+
+    /// Whether a directory has a Kustomization, which then decides what is applied from its subdirectories.
+    fn builds(&self, directory: &Path) -> bool {
+        let mut files = ["kustomization.yaml", "kustomization.yml", "Kustomization"].into_iter();
+        files.any(|file| self.names.contains_key(&format!("{}/{file}", directory.display())))
     }
 
     /// The files of each root Kustomization, including itself and its patches.
@@ -295,6 +321,23 @@ pub(super) fn applied_paths(files: &FileSet) -> Vec<&str> {
         .collect()
 }
 
+/// Whether a path has a wildcard or a placeholder.
+pub(crate) fn is_path_pattern(path: &str) -> bool {
+    path.contains('*') || has_template_marker(path)
+}
+
+/// `parts` begins with the last name, and `None` matches any name.
+fn ends_with_parts(directory: &Path, parts: &[Option<&str>]) -> bool {
+    // The root of a repository must not match every directory.
+    if parts.is_empty() {
+        return directory.as_os_str().is_empty();
+    }
+    let mut names = directory.iter().rev();
+    parts
+        .iter()
+        .all(|part| names.next().is_some_and(|name| part.is_none_or(|part| name == part)))
+}
+
 /// Whether an object is read by kustomize. Flux has a Kustomization, too, which names directories of a repository.
 fn is_kustomization(object: Object<'_>) -> bool {
     matches!(object.kind(), "Kustomization" | "Component")
@@ -302,7 +345,7 @@ fn is_kustomization(object: Object<'_>) -> bool {
 }
 
 /// A path without `.` and `..`.
-pub(super) fn normalize_path(path: &str) -> String {
+pub(crate) fn normalize_path(path: &str) -> String {
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
         match part {

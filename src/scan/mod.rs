@@ -6,6 +6,7 @@
 
 pub(crate) mod alertmanager;
 pub(crate) mod aliases;
+pub(crate) mod applications;
 pub(crate) mod backups;
 pub(crate) mod chain;
 mod clusters;
@@ -16,6 +17,7 @@ pub(crate) mod dumps;
 pub(crate) mod duplicates;
 mod embedded;
 pub(crate) mod go_template;
+pub(crate) mod installed;
 mod jinja;
 mod kind;
 pub(crate) mod kustomize;

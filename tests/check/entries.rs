@@ -2,6 +2,7 @@
 
 use std::os::unix::fs::PermissionsExt;
 
+use super::deployers::{AUTOSCALER, KEEPS_REPLICAS};
 use crate::support::{RunResult, Shell};
 
 const PROD: &str = "--files . --build --entry clusters/prod";
@@ -293,4 +294,22 @@ fn the_values_of_deployed_secrets_are_masked() {
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\nstringData: {word: plum-orchard}\n";
     shell.write("repo/clusters/prod/secret.yaml", secret);
     check(&shell, PROD).prints("minReplicas: 9").lacks("plum-orchard");
+}
+
+#[test]
+fn argo_cd_keeps_the_replicas_of_a_build_with_and_without_an_entry() {
+    let manifest = format!("{WORKLOAD}{AUTOSCALER}");
+    let shell = repository(&manifest);
+    shell.write("repo/apps/web/kustomization.yaml", "resources: [web.yaml]\n");
+    shell.write("bin/kustomize", &format!("#!/bin/sh\necho \"{manifest}\"\n"));
+    for arguments in [PROD, "--files . --build"] {
+        deploy(&shell, "prod", "web");
+        check(&shell, arguments).prints("error[K8010]");
+        shell.edit(
+            "repo/clusters/prod/web.yaml",
+            "spec:\n",
+            &format!("spec:\n{KEEPS_REPLICAS}"),
+        );
+        check(&shell, arguments).prints("info[K8010]");
+    }
 }

@@ -10,6 +10,7 @@ mod chains;
 mod command;
 mod context;
 mod coverage;
+mod deployers;
 mod dumps;
 #[cfg(unix)]
 mod entries;

@@ -13,6 +13,7 @@ use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Source, Span};
 use crate::rules;
 use crate::rules::about::{self, Trees};
+use crate::scan::applications::RESPECT_OPTION;
 use crate::scan::coverage::{KUSTOMIZATION_NAMES, find_gaps};
 use crate::scan::{FileSet, Kind};
 
@@ -133,6 +134,25 @@ fn check_alone(output: &BuildOutput, incomplete: &BTreeSet<u32>, sources: &[Sour
     findings
 }
 
+/// A build that is checked alone lacks its Application, which may tell Argo CD to keep the live replica count.
+fn recheck_replica_resets(findings: &mut Vec<Diagnostic>, output: &BuildOutput, raw: &FileSet) {
+    let is_reset = |finding: &Diagnostic| finding.id == "K8010" && span_of(&finding.primary.place).file == 0;
+    if !findings.iter().any(is_reset) || !raw.mentions(&[RESPECT_OPTION]) {
+        return;
+    }
+    let applications = raw.objects("Application").chain(raw.objects("ApplicationSet"));
+    let settings = raw.sources_containing("resource.customizations.ignoreDifferences");
+    let mut context: BTreeSet<u32> = applications.map(|object| object.span.file).collect();
+    context.extend(settings.iter().map(|(_, file)| file));
+
+    let sources = context
+        .difference(&output.used)
+        .map(|file| &raw.sources[*file as usize]);
+    let files = output.files.with_replaced(&BTreeSet::new(), sources);
+    findings.retain(|finding| !is_reset(finding));
+    findings.extend(rules::check_files(&files).into_iter().filter(is_reset));
+}
+
 /// Returns the findings of each output, but none for the outputs of entries.
 fn judge_groups(builds: &BuildsToJudge<'_>, raw: &FileSet) -> Vec<Vec<Diagnostic>> {
     let BuildsToJudge { outputs, sources, .. } = *builds;
@@ -141,7 +161,9 @@ fn judge_groups(builds: &BuildsToJudge<'_>, raw: &FileSet) -> Vec<Vec<Diagnostic
     let groups = group_builds(outputs, of_entries);
     let mut found = vec![Vec::new(); outputs.len()];
     for at in groups.alone {
-        found[at] = trace_findings(check_alone(&outputs[at], &incomplete, sources), &outputs[at], sources);
+        let mut findings = check_alone(&outputs[at], &incomplete, sources);
+        recheck_replica_resets(&mut findings, &outputs[at], raw);
+        found[at] = trace_findings(findings, &outputs[at], sources);
     }
     let hidden = &built_sources(outputs, raw) - &incomplete;
     let mut in_common: BTreeMap<(usize, u32, String, String), (Diagnostic, usize)> = BTreeMap::new();

@@ -6,6 +6,9 @@
 //! than every scrape interval in prometheus.yml. A metric of cloudwatch_exporter without an `offset`, while the
 //! exporter backdates its samples. An alert with `for` whose label contains a `$value` that varies.
 //!
+//! A bucket or quantile that is selected by a whole number, such as `le="1"`, which Prometheus 3 stores as `1.0`. This is
+//! an info unless an image or a Prometheus object in the files shows version 3.
+//!
 //! # Why it matters
 //! Prometheus loads the rule and shows it as healthy, but not even a total outage fires it.
 //!
@@ -18,19 +21,22 @@
 //! Follow the finding. Test each alert with `promtool test rules`.
 //!
 //! # Source
-//! Prometheus documentation, querying basics; README of cloudwatch_exporter, Timestamps.
+//! Prometheus documentation, querying basics; README of cloudwatch_exporter, Timestamps; F-PR-07.
 
-use std::cell::OnceCell;
+use std::cell::{LazyCell, OnceCell};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::document::Node;
 use crate::knowledge::quantities::prometheus_duration;
+use crate::kubernetes::operator_versions::{AddOn, MinorRelease};
+use crate::rules::level::weigh_by_release;
 use crate::rules::prelude::*;
+use crate::scan::installed::installed_release;
 use crate::scan::objects::text_at;
 use crate::scan::prometheus::Alert;
 use crate::scan::promql::bounds::{ValueBounds, value_bounds};
-use crate::scan::promql::{Expression, Kept, Series};
+use crate::scan::promql::{Expression, Kept, Matcher, Series};
 use crate::scan::scraping::Scraping;
 
 pub(crate) static RULE: Rule = Rule {
@@ -86,6 +92,52 @@ fn find_alerts_without_results(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
         let empty = analysis.check_rule(alert.at, &alert.expression, offset);
         findings.extend(empty.map(|empty| empty.into_finding(view, alert.at, format!("`{}` never fires", alert.name))));
     }
+
+    let installed = LazyCell::new(|| installed_release(view, AddOn::Prometheus));
+    for (at, expression) in view.prometheus_rules().expressions() {
+        let found = check_whole_bounds(at, expression);
+        findings.extend(found.map(|found| weigh_by_release(found, MinorRelease(3, 0), *installed)));
+    }
+}
+
+fn check_whole_bounds(at: &Node, expression: &Expression) -> Option<Diagnostic> {
+    let has_both_forms = |whole: &Matcher| {
+        let decimal = format!("{}.0", whole.value);
+        expression
+            .series()
+            .any(|series| series.requires_label(&whole.label, &decimal))
+    };
+    let Matcher { label, value, .. } = expression
+        .series()
+        .filter_map(whole_bound)
+        .find(|whole| !has_both_forms(whole))?;
+    Some(
+        RULE.finding(
+            Place::Span(at.span),
+            format!("`{label}=\"{value}\"` selects no series in Prometheus 3"),
+        )
+        .because(format!("Prometheus 3 stores this label as `{value}.0` (F-PR-07)"))
+        .fix(format!(
+            "use `{label}=~\"{value}([.]0)?\"`, which matches in Prometheus 2 and 3"
+        )),
+    )
+}
+
+/// The matcher that selects a bucket or a quantile by a whole number.
+fn whole_bound(series: &Series) -> Option<&Matcher> {
+    let label = if series.name.ends_with("_bucket") {
+        "le"
+    } else {
+        "quantile"
+    };
+    let matcher = series
+        .matchers
+        .iter()
+        .find(|matcher| matcher.label == label && matcher.is_positive())?;
+    // From a million on, the label has an exponent. A quantile such as `99` is no label of a summary.
+    let limit = if label == "le" { 999_999 } else { 1 };
+    // A recording rule may set the label itself.
+    (matcher.value.parse::<u32>().ok()? <= limit && !series.name.contains(':')).then_some(matcher)
 }
 
 fn check_labels(alert: &Alert<'_>) -> Option<Diagnostic> {

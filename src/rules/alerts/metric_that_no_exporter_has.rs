@@ -10,6 +10,8 @@
 //! rule reads hand-written rule files and PrometheusRule objects. For rendered rules, a test checks every metric against the
 //! catalogue in `tests/metrics`.
 //!
+//! The rule also reports `patroni_master`, which Patroni 4 removed, unless the expression uses `patroni_primary` too.
+//!
 //! # Why it matters
 //! The expression is always empty. The alert can never fire, so the system looks healthy.
 //!
@@ -22,7 +24,7 @@
 //! Use the current name of the metric, as the exporter's `/metrics` shows it.
 //!
 //! # Source
-//! R-AL-19 (measured).
+//! R-AL-19 (measured); F-PT-20.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -69,6 +71,16 @@ fn find_unknown_metrics(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Looking for the nearest name takes long; many rules may ask for the same.
     let mut fixes: BTreeMap<String, String> = BTreeMap::new();
     for (node, expression) in files.prometheus_rules().expressions() {
+        let uses = |name: &str| expression.series().any(|series| series.name == name);
+        if uses("patroni_master") && !uses("patroni_primary") && !recorded.contains("patroni_master") {
+            findings.push(
+                RULE.finding(Place::Span(node.span), "Patroni 4 has no metric `patroni_master`")
+                    .label("empty from Patroni 4 on")
+                    .because("Patroni 4 removed the metric, and a rule without data reports no error (F-PT-20)")
+                    .fix("use `patroni_primary`, which Patroni 3 has too"),
+            );
+        }
+
         let missing: BTreeSet<&str> = expression
             .series()
             .map(|series| &*series.name)

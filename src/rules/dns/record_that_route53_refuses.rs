@@ -8,6 +8,8 @@
 //! - a TXT value without quotes;
 //! - an alias with its own `TTL` or values;
 //! - an alias to a load balancer, CloudFront or an S3 website whose type is not an address type;
+//! - an alias to CloudFront that evaluates its target's health. This is a warning, because it rests on the API
+//!   reference alone;
 //! - a CNAME to an IP address, which Route 53 accepts but which does not resolve.
 //!
 //! The rule skips placeholders, including words such as `serverIP`, `REPLACE_ME` and `x.x.x.x`.
@@ -47,7 +49,7 @@ fn find_invalid_records(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for group in &files.zones().groups {
         for record in group {
             match record.alias {
-                Some(_) => findings.extend(check_alias(record)),
+                Some(_) => findings.extend(check_alias(record).or_else(|| check_cloudfront_health(record))),
                 None => check_values(record, findings),
             }
         }
@@ -128,6 +130,28 @@ fn check_alias(record: &ZoneRecord<'_>) -> Option<Diagnostic> {
         )
         .because("an alias must have its target's type, which is A or AAAA for a load balancer or website")
         .fix("change the type to A"),
+    )
+}
+
+fn check_cloudfront_health(record: &ZoneRecord<'_>) -> Option<Diagnostic> {
+    let alias = record.alias.as_ref()?;
+    let is_cloudfront = alias
+        .name
+        .is_some_and(|name| normalize_name(name.value).ends_with(".cloudfront.net"));
+    let evaluates = alias
+        .evaluates_health
+        .filter(|evaluates| evaluates.value && is_cloudfront)?;
+    let title = format!(
+        "the alias of {} cannot evaluate the health of CloudFront",
+        record.label()
+    );
+    Some(
+        RULE.finding_as(Level::Warning, evaluates.place(), title)
+            .because("the API reference of Route 53 forbids this for a CloudFront distribution (F-DN-15)")
+            .fix(format!(
+                "set {}; a record that must fail over needs a health check of its own",
+                record.origin.assignment(evaluates.field, false)
+            )),
     )
 }
 

@@ -1,4 +1,4 @@
-//! The object uses an API version that Kubernetes has removed.
+//! The object uses an API version that Kubernetes or its operator has removed.
 //!
 //! # What it finds
 //! An object with an API version that no supported release serves, such as `extensions/v1beta1` or `policy/v1beta1`. The finding
@@ -6,6 +6,10 @@
 //! It is a warning if a JSON patch for this kind replaces `/apiVersion`, or if the object was exported from a cluster, which
 //! therefore served it. It is also a warning if the newest release in an installer's configuration
 //! (`kubernetesVersion: 1.15.4`) serves the version.
+//!
+//! The rule also knows the versions that Flux 2.7 to 2.9 and External Secrets 0.16 and 0.17 removed. Such a finding is a
+//! warning if the files install a release without the version, and otherwise an info. hagen reads the release from
+//! Flux's own manifests or a FluxInstance, and from the chart version or the image of External Secrets.
 //!
 //! # Why it matters
 //! The API server rejects the object with `no matches for kind`. A running cluster has already converted it, so you notice only
@@ -23,14 +27,19 @@
 //! Use the version that the finding names. `kubectl convert -f FILE` converts most objects.
 //!
 //! # Source
-//! Kubernetes, Deprecated API Migration Guide.
+//! Kubernetes, Deprecated API Migration Guide; F-K8-26.
 
 use std::cell::LazyCell;
+use std::collections::BTreeMap;
 
-use super::objects::{all_objects, text_at};
+use super::objects::{Object, all_objects, text_at};
 use super::workloads::object_label;
+use crate::document::Span;
+use crate::kubernetes::operator_versions::{AddOn, RemovedOperatorApi};
 use crate::kubernetes::versions::RemovedApi;
+use crate::rules::level::weigh_by_release;
 use crate::rules::prelude::*;
+use crate::scan::installed::installed_release;
 
 pub(crate) static RULE: Rule = Rule {
     id: "K8109",
@@ -46,6 +55,7 @@ const PREMISES: &[Premise] = &[Premise::ObjectType];
 
 fn find_removed_api_versions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let release = LazyCell::new(|| newest_release(files));
+    let mut operators = BTreeMap::new();
     for object in all_objects(files) {
         // An object with only metadata is a patch, and its target may be gone as well.
         let is_content =
@@ -55,6 +65,19 @@ fn find_removed_api_versions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         };
         let version = text_at(object.node, &["apiVersion"]).unwrap_or_default();
+        if let Some(gone) = RemovedOperatorApi::find(version, object.kind())
+            && files.is_hand_written()
+            && !files.workloads().has_patched_version(object)
+        {
+            let installed = operators
+                .entry(gone.operator)
+                .or_insert_with(|| installed_release(files, gone.operator));
+            findings.push(weigh_by_release(
+                operator_finding(object, node.span, &gone),
+                gone.since,
+                *installed,
+            ));
+        }
         let Some(gone) = RemovedApi::find(version, object.kind()) else {
             continue;
         };
@@ -92,6 +115,31 @@ fn find_removed_api_versions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         findings.push(found);
     }
+}
+
+/// A warning at most, because the CRDs may be installed apart from the operator.
+fn operator_finding(object: Object<'_>, span: Span, gone: &RemovedOperatorApi) -> Diagnostic {
+    let release = format!("{} {}", gone.operator.name(), gone.since);
+    let title = format!(
+        "{} `{}` has an API version that {release} removed",
+        object.kind(),
+        object_label(object)
+    );
+    let tool = if gone.operator == AddOn::Flux {
+        "; `flux migrate -f .` rewrites the files"
+    } else {
+        ""
+    };
+    RULE.finding_as(Level::Warning, Place::Span(span), title)
+        .label(format!("removed in {}", gone.since))
+        .because(format!(
+            "a cluster that is upgraded or rebuilt with {release} or later rejects the object (F-K8-26)"
+        ))
+        .fix(format!(
+            "set `apiVersion: {}/{}` as soon as the cluster serves it{tool}",
+            object.api_group(),
+            gone.replacement
+        ))
 }
 
 /// The minor number of the newest release that the files ask an installer for: kOps, kubeadm, minikube, kind or

@@ -12,6 +12,10 @@
 //! It is also a warning if a Kustomization lists only one of the two objects, and for a datastore with one pod.
 //! It is an info for an object that was exported from a cluster, because the autoscaler itself wrote that count.
 //!
+//! It is also an info if the Argo CD Application or ApplicationSet of the workload keeps the live count. That takes the
+//! sync option `RespectIgnoreDifferences=true`, and `ignoreDifferences` for the workload's group and kind with
+//! `/spec/replicas`, `.spec.replicas` or the manager `kube-controller-manager`. The entry may be in `argocd-cm`.
+//!
 //! # Why it matters
 //! A deployment at peak load scales the service back to the count in the manifest. The extra pods stop at once, and the
 //! autoscaler restores them only step by step.
@@ -29,8 +33,9 @@
 //! scales the workload to one pod.
 //!
 //! # Source
-//! F-K8-06: Kubernetes, Horizontal Pod Autoscaling, migrating to it.
+//! F-K8-06: Kubernetes, Horizontal Pod Autoscaling, migrating to it. F-K8-25: Argo CD, Sync Options.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use super::objects::node_at;
@@ -38,6 +43,7 @@ use super::volumes::{is_store, single_node_claim};
 use super::workloads::{ManifestWorkload, object_label, unpatched_workloads, whole_number, workloads};
 use crate::document::Span;
 use crate::rules::prelude::*;
+use crate::scan::applications::{ArgoApplication, RESPECT_OPTION, keeps_live_replicas};
 use crate::scan::overlays::overlay_sizes;
 
 pub(crate) static RULE: Rule = Rule {
@@ -75,6 +81,7 @@ fn find_replica_resets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 ))
             })
     });
+    let applications = LazyCell::new(|| ArgoApplication::read_all(files));
     // Several builds may share a patch, and a patch may repeat a whole workload.
     let mut reported = BTreeSet::new();
     for (workload, (replicas, span), range) in written.chain(patched) {
@@ -87,7 +94,17 @@ fn find_replica_resets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             && reported.insert((span.file, span.start, workload.object.name()))
         {
             let [_, most] = range;
-            findings.push(reset_finding(files, workload, (replicas, span), most));
+            let mut found = reset_finding(files, workload, (replicas, span), most);
+            if files.mentions(&[RESPECT_OPTION])
+                && keeps_live_replicas(files, &applications, workload.object, span.file)
+            {
+                lower(
+                    &mut found,
+                    Level::Info,
+                    "Argo CD keeps the live count, so only an apply by another tool resets it (F-K8-25)",
+                );
+            }
+            findings.push(found);
         }
     }
 }

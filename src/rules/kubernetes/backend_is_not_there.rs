@@ -43,6 +43,7 @@ use super::services::{Selector, core_services, find_port, ingress_class, is_mana
 use super::workloads::are_together;
 use crate::rules::prelude::*;
 use crate::scan::aliases::Aliases;
+use crate::scan::kustomize::Kustomize;
 
 pub(crate) static RULE: Rule = Rule {
     id: "K8040",
@@ -71,6 +72,7 @@ fn find_missing_backends(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let names = files.cluster().names();
     let references = References::new(files);
     let aliases = LazyCell::new(|| Aliases::from_files(files));
+    let namespaced = LazyCell::new(|| Kustomize::from_files(files).namespaced_files());
     let by_name: BTreeMap<&str, Object<'_>> = core_services(files).map(|own| (own.name(), own)).collect();
     let operated: BTreeSet<&str> = files
         .stores()
@@ -99,6 +101,17 @@ fn find_missing_backends(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let is_typo = names.mistyped("Service", namespace, name).is_some();
         // A variable may name any host, so only a near miss shows that it means a Service.
         if !is_shown || aliases.is_templated("Service", name) || backend.is_call && !is_typo {
+            continue;
+        }
+        // A Kustomization's `namespace` replaces the namespaces that the route and the Service write.
+        let is_joined = |service: Object<'_>| {
+            let both = [service, route].map(|object| object.node.span.file);
+            service.name() == name
+                && namespaced
+                    .iter()
+                    .any(|build| both.iter().all(|file| build.contains(file)))
+        };
+        if namespace == route.namespace() && by_name.contains_key(name) && core_services(files).any(is_joined) {
             continue;
         }
         let mut found = missing_service_finding(&backend, names.nearest("Service", namespace, name).as_deref());

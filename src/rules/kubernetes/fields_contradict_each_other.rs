@@ -6,6 +6,8 @@
 //! - A liveness or startup probe has a `successThreshold` above 1.
 //! - A rolling update has neither surge nor unavailable pods.
 //! - A PodDisruptionBudget has both `minAvailable` and `maxUnavailable`.
+//! - The name of an object, namespace, container, volume or port is too long or has a character that its kind forbids.
+//!   The rule skips placeholders, including words in capitals, and kinds with free names, such as those of RBAC.
 //!
 //! # Why it matters
 //! A schema does not show these faults. The apply fails or the pods never start, also when a cluster is rebuilt from
@@ -21,9 +23,10 @@
 //!
 //! # Source
 //! Kubernetes API Reference: ResourceRequirements, VolumeMount, Probe, RollingUpdateDeployment,
-//! PodDisruptionBudgetSpec.
+//! PodDisruptionBudgetSpec. F-K8-28.
 
-use super::objects::{Object, int_at, list_at, node_at, objects_of_kind, text_at};
+use super::names::invalid_names;
+use super::objects::{Object, all_objects, int_at, list_at, node_at, objects_of_kind, text_at};
 use super::services::{Pods, is_templated};
 use super::workloads::{container_label, doubt_if_patched, object_label, workloads};
 use crate::document::Node;
@@ -47,6 +50,22 @@ fn find_contradictions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(found);
         }
     };
+    // Validation checks the names in a blueprint.
+    for object in all_objects(files).filter(|_| files.is_hand_written()) {
+        for name in invalid_names(files, object) {
+            let title = format!(
+                "{} `{}` has an invalid {}",
+                object.kind(),
+                object_label(object),
+                name.role
+            );
+            report(
+                object,
+                &[name.key],
+                Some(rejection(name.node, title, &name.form.advice())),
+            );
+        }
+    }
     for pods in files.cluster().all_pods() {
         for container in pods.all_containers() {
             let name = container_label(pods.object, container);

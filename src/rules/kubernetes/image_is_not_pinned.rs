@@ -266,7 +266,7 @@ const TOOLS: [&str; 9] = [
 ];
 
 /// The image names that Kustomize, Skaffold or Argo CD Image Updater replace.
-fn replaced_images(files: &FileSet) -> Vec<&str> {
+pub(super) fn replaced_images(files: &FileSet) -> Vec<&str> {
     let kustomized = ["Kustomization", "Component"]
         .into_iter()
         .flat_map(|kind| objects_of_kind(files, kind));

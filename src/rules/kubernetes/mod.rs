@@ -2,6 +2,7 @@
 
 mod backends;
 mod ingress_nginx;
+mod names;
 mod needs;
 mod network;
 mod probes;
@@ -32,8 +33,10 @@ mod dead_pod_is_waited_for;
 mod drain_takes_all_pods;
 mod eviction_fails_the_job;
 mod fields_contradict_each_other;
+mod flux_empties_a_shell_variable;
 mod image_has_no_digest;
 mod image_is_not_pinned;
+mod image_was_withdrawn;
 mod ingress_nginx_is_retired;
 mod ingress_of_no_class;
 mod killed_before_requests_end;
@@ -74,6 +77,9 @@ mod volume_made_before_its_pod;
 mod webhook_blocks_its_own_pods;
 mod zone_loss_leaves_too_few_pods;
 mod zones_left_out;
+
+pub(super) use image_has_no_digest::NO_DIGEST_TITLE;
+pub(super) use one_instance_on_the_way::only_pod_title;
 
 use super::rule::{Check, PlanCheckFn, Rule};
 use super::view::View;
@@ -146,6 +152,8 @@ pub(crate) static RULES: &[&Rule] = &[
     &image_has_no_digest::RULE,
     &pods_cannot_all_start::RULE,
     &webhook_blocks_its_own_pods::RULE,
+    &image_was_withdrawn::RULE,
+    &flux_empties_a_shell_variable::RULE,
 ];
 
 /// The form of a rule that takes a ready plan. Its [`Check`] would derive one of its own.

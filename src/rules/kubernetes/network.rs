@@ -47,9 +47,12 @@ pub(crate) struct DestinationPort<'a> {
 
 /// The policies of Kubernetes among the files.
 pub(crate) fn network_policies(files: &FileSet) -> impl Iterator<Item = Object<'_>> {
-    objects_of_kind(files, "NetworkPolicy").filter(|policy| {
-        text_at(policy.node, &["apiVersion"]).is_some_and(|version| version.starts_with("networking.k8s.io/"))
-    })
+    objects_of_kind(files, "NetworkPolicy")
+        .filter(|policy| {
+            text_at(policy.node, &["apiVersion"]).is_some_and(|version| version.starts_with("networking.k8s.io/"))
+        })
+        // A Kustomize patch that deletes a policy has no rules, and would look like a policy that denies everything.
+        .filter(|policy| text_at(policy.node, &["$patch"]) != Some("delete"))
 }
 
 /// The namespaces with policies of another API, which may allow more. `None` stands for all namespaces.

@@ -27,6 +27,8 @@
 //!
 //! A workload whose number of pods a Kustomize patch sets is checked with `--build`.
 //!
+//! With `--since`, the only pod of an application that the change adds is an info, unless you set a level for this rule.
+//!
 //! # Why it matters
 //! A single instance is down whenever its node, zone or process is down. Every rollout and node drain causes an outage.
 //!
@@ -171,6 +173,11 @@ fn request_path(blueprint: &Blueprint) -> (Vec<&Service>, Vec<RequestPathStore<'
     )
 }
 
+/// `--since` finds the finding about a workload by this title, because its place may be in an autoscaler or a patch.
+pub(crate) fn only_pod_title(who: &str, workload: &str) -> String {
+    format!("{who} depend on the only pod of `{workload}`")
+}
+
 fn single_point_finding(at: Path, title: String, why: &str, fix: &str) -> Diagnostic {
     RULE.finding(Place::Value(at), title)
         .because(format!("{why} (R-K8-24)"))
@@ -186,7 +193,7 @@ fn check_service(service: &Service, region: &Region, findings: &mut Vec<Diagnost
         let place = at.key("replicas").key("min");
         let finding = single_point_finding(
             place.clone(),
-            format!("requests depend on the only pod of `{}`", service.name),
+            only_pod_title("requests", &service.name),
             "the service is down while the pod is replaced after a node loss, a node drain or a crash",
             "set `min: 3`, or at least 2",
         );
@@ -304,10 +311,7 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
     let mut report = |workload: &ManifestWorkload<'_>, who: &str, sender: Option<(Place, String)>| {
         let Some(least) = workload.min_replicas() else { return };
         let mut found = RULE
-            .finding(
-                least.place,
-                format!("{who} depend on the only pod of `{}`", object_label(workload.object)),
-            )
+            .finding(least.place, only_pod_title(who, &object_label(workload.object)))
             .label(least.label);
         if let Some((place, label)) = sender {
             found = found.also(place, label);

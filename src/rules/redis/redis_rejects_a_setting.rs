@@ -4,6 +4,7 @@
 //! A size with a unit that Redis lacks (`2Gi`, `1.5gb`), a number with a unit (`5s`), or a word that the directive does
 //! not take (`appendonly true`). The rule reads redis.conf, the settings of an operator's object, and `--maxmemory` of
 //! a container. A misspelt directive is a warning.
+//! On the command line of a container: an option that is joined to its value by `=`.
 //! In sentinel.conf: an option for a primary that the file does not monitor, and a host name without `sentinel
 //! resolve-hostnames yes`.
 //!
@@ -19,7 +20,7 @@
 //! Write the value as Redis does: `2gb`, `yes`, or a number of milliseconds.
 //!
 //! # Source
-//! Measured with Redis 7.0. The names are those that `CONFIG GET` lists in Redis 7.0 and Valkey 9.1.
+//! Measured with Redis 7.0 (F-RD-24). The names are those that `CONFIG GET` lists in Redis 7.0 and Valkey 9.1.
 
 use std::collections::BTreeSet;
 
@@ -27,10 +28,11 @@ use super::config_files::{directive_value, find_directive};
 use super::servers::{is_literal, redis_settings, sentinel_lines, sentinel_monitors};
 use crate::document::node::Entry;
 use crate::document::{Node, Span};
+use crate::knowledge::image::image_program;
 use crate::knowledge::quantities::redis_size;
 use crate::rules::prelude::*;
 use crate::rules::stores::doubted;
-use crate::scan::objects::{Object, all_objects, command_option, list_at, text_at};
+use crate::scan::objects::{Object, all_objects, command_option, command_words, list_at, text_at};
 
 pub(crate) static RULE: Rule = Rule {
     id: "RD130",
@@ -91,6 +93,7 @@ fn find_rejected_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         .filter_map(Object::template)
         .flat_map(|it| list_at(it, &["spec", "containers"]))
     {
+        findings.extend(check_joined_options(container, &known));
         let is_redis = text_at(container, &["image"]).is_some_and(|it| it.contains("redis") || it.contains("valkey"));
         let option = is_redis.then(|| command_option(container, "--maxmemory")).flatten();
         findings
@@ -115,6 +118,51 @@ fn find_rejected_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             ));
         }
     }
+}
+
+/// The message quotes no value, because it may be a password.
+fn check_joined_options(container: &Node, known: &BTreeSet<&str>) -> Option<Diagnostic> {
+    let (node, name) = server_arguments(container).into_iter().find_map(|(node, word)| {
+        let (name, _) = word.strip_prefix("--")?.split_once('=')?;
+        known.contains(name).then_some((node, name))
+    })?;
+    Some(
+        RULE.finding(
+            Place::Span(node.span),
+            format!("Redis rejects `--{name}` with an equals sign"),
+        )
+        .because("it takes the whole argument for the name of a directive, and does not start (F-RD-24)")
+        .fix(format!("pass `--{name}` and its value as two arguments")),
+    )
+}
+
+/// The words that the server itself gets. Exporters, Dragonfly and the other commands of a script do take `=`.
+fn server_arguments(container: &Node) -> Vec<(&Node, &str)> {
+    const SERVERS: [&str; 4] = ["redis-server", "redis-sentinel", "valkey-server", "valkey-sentinel"];
+    let is_server = |word: &str| word.rsplit('/').next().is_some_and(|name| SERVERS.contains(&name));
+    let words: Vec<_> = command_words(container).collect();
+    let first = words.first().map_or("", |(_, word)| word);
+    // The entry points of the official images pass leading options on to the server.
+    let is_official = matches!(
+        text_at(container, &["image"]).map(image_program),
+        Some("redis" | "valkey")
+    );
+    if is_server(first) || is_official && first.starts_with("--") {
+        return words;
+    }
+
+    let mut arguments = Vec::new();
+    for script in list_at(container, &["command"]).chain(list_at(container, &["args"])) {
+        let mut continues = false;
+        for command in text_at(script, &[]).unwrap_or_default().split(['\n', ';', '&', '|']) {
+            let words = command.split_whitespace().take_while(|word| !word.starts_with('#'));
+            if continues || words.clone().find(|word| *word != "exec").is_some_and(is_server) {
+                arguments.extend(words.map(|word| (script, word.trim_matches(['"', '\'']))));
+                continues = command.ends_with('\\');
+            }
+        }
+    }
+    arguments
 }
 
 fn check_value(name: &str, text: &str, span: Span) -> Option<Diagnostic> {
