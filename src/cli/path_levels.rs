@@ -34,6 +34,17 @@ impl PathLevels {
             .collect()
     }
 
+    /// Whether a flag or the configuration sets the level of a finding, even if it is the default level.
+    pub(crate) fn sets_level(&self, document: &Document, flags: &Flags, finding: &Diagnostic) -> bool {
+        let source = document
+            .sources
+            .get(document.span(&finding.primary.place).file as usize);
+        let matches = |entry: &&PathOverride| source.is_some_and(|source| entry.paths.has(Path::new(&source.name)));
+        let mut levels = self.overrides.iter().filter(matches).flat_map(|entry| &entry.levels);
+        levels.any(|(name, ..)| policy::names_finding(name, finding))
+            || policy::sets_level(&Policy::default(), flags, finding)
+    }
+
     fn set_level(&self, document: &Document, flags: &Flags, finding: Diagnostic) -> Option<Diagnostic> {
         let by_default = |finding| policy::leveled(&Policy::default(), document, flags, [finding]).pop();
         if policy::is_fixed(&finding) || self.flags.iter().any(|(name, _)| policy::names_finding(name, &finding)) {

@@ -1,6 +1,6 @@
 //! Words the list of things that a check did not judge. Every format takes its texts from here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use super::Places;
@@ -20,10 +20,20 @@ pub(crate) struct LocatedGap {
     pub subject: String,
     /// A next step that is more precise than that of the reason.
     pub own_step: Option<String>,
+    /// With `--since`, the changed files that the gap leaves unchecked, by their names from the repository's root.
+    pub changed_files: Option<BTreeSet<String>>,
 }
 
 impl LocatedGap {
     pub(crate) fn locate_all(gaps: &[CoverageGap], document: &Document) -> Vec<Self> {
+        Self::locate_with_changes(gaps, document, |_| None)
+    }
+
+    pub(crate) fn locate_with_changes(
+        gaps: &[CoverageGap],
+        document: &Document,
+        find_changes: impl Fn(&CoverageGap) -> Option<BTreeSet<String>>,
+    ) -> Vec<Self> {
         let locate = |gap: &CoverageGap| {
             let source = document.sources.get(gap.span.file as usize)?;
             let line = source.position(gap.span.start).line;
@@ -33,12 +43,26 @@ impl LocatedGap {
                 line,
                 subject: gap.subject.clone(),
                 own_step: gap.own_step.as_deref().map(one_line),
+                changed_files: None,
             })
         };
-        let mut located: Vec<Self> = gaps.iter().filter_map(locate).collect();
-        located.sort();
-        located.dedup();
+        // Several patches on one line can be one gap, which has the changed files of them all.
+        let mut located: BTreeMap<Self, Option<BTreeSet<String>>> = BTreeMap::new();
+        for gap in gaps {
+            let Some(key) = locate(gap) else { continue };
+            let known = located.entry(key).or_default();
+            if let Some(changed) = find_changes(gap) {
+                known.get_or_insert_default().extend(changed);
+            }
+        }
         located
+            .into_iter()
+            .map(|(gap, changed_files)| Self { changed_files, ..gap })
+            .collect()
+    }
+
+    fn hides_change(&self) -> bool {
+        self.changed_files.as_ref().is_some_and(|files| !files.is_empty())
     }
 
     /// Every repository has files of other programs, so a short report only counts them.
@@ -158,15 +182,54 @@ pub(crate) fn summarize_gaps(gaps: &[LocatedGap]) -> Option<String> {
     (!gaps.is_empty()).then(|| format!("not checked: {}", headings.join(", ")))
 }
 
-/// A paragraph for each reason, for people.
+/// A changed file that hagen could not check or compare, in whole or in part.
+pub(super) struct SkippedFile {
+    pub file: String,
+    pub cause: String,
+    pub next_step: String,
+}
+
+/// Each changed file that has gaps, described by the first of them.
+pub(super) fn list_skipped_files(gaps: &[LocatedGap]) -> Vec<SkippedFile> {
+    let mut by_file: BTreeMap<&String, (&LocatedGap, usize)> = BTreeMap::new();
+    for gap in gaps {
+        for file in gap.changed_files.iter().flatten() {
+            by_file
+                .entry(file)
+                .and_modify(|(_, others)| *others += 1)
+                .or_insert((gap, 0));
+        }
+    }
+
+    let mut files = Vec::new();
+    for (file, (first, others)) in by_file {
+        let mut cause = first.title();
+        if others > 0 {
+            let _ = write!(cause, ", and {others} more");
+        }
+        files.push(SkippedFile {
+            file: file.clone(),
+            cause,
+            next_step: first.next_step().to_owned(),
+        });
+    }
+    files
+}
+
+/// A paragraph for each reason, for people. The gaps of changed files come first, and in full.
 pub(crate) fn list_gaps(gaps: &[LocatedGap], places: Places) -> String {
+    let (changed, others): (Vec<_>, Vec<_>) = gaps.iter().cloned().partition(LocatedGap::hides_change);
+    list_groups(&changed, Places::All, " in this change") + &list_groups(&others, places, "")
+}
+
+fn list_groups(gaps: &[LocatedGap], places: Places, scope: &str) -> String {
     let mut out = String::new();
     for group in group_gaps(gaps) {
         let lines = group.lines(places).join("\n  - ");
         let next = group.next_step();
         let _ = write!(
             out,
-            "not checked: {}\n  - {lines}\n  = help: {next}\n\n",
+            "not checked: {}{scope}\n  - {lines}\n  = help: {next}\n\n",
             group.heading()
         );
     }

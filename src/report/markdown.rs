@@ -2,20 +2,38 @@
 
 use std::fmt::Write as _;
 
-use super::coverage::{LocatedGap, group_gaps};
+pub(super) use super::coverage::SkippedFile;
+use super::coverage::{LocatedGap, group_gaps, list_skipped_files, summarize_gaps};
 use super::kinds::{self, FindingGroup, SectionFinding};
 use super::place::{locate_label, one_line};
-use super::{Places, Section, fit, summary_with_gaps};
+use super::{Places, Section, fit, is_failing, summary};
 use crate::diagnostics::{Diagnostic, Level};
+
+/// `examples/ci/scripts/judge` looks for these words in the heading, and users have copies of it. With other words,
+/// their "May merge" line would no longer mention the gaps.
+const GAP_WORDS: &str = "not judged: ";
+
+/// The longest title that the heading quotes, in characters.
+const MAX_QUOTED_CHARS: usize = 200;
 
 /// The findings as a page: a table of those that count, a row for each kind, with its reasons and places below, then
 /// what is waived. Each of them goes as far as the limit in bytes allows.
 pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap], places: Places, limit: usize) -> String {
-    // Users have copies of `examples/ci/scripts/judge` that look for "not judged: " in this heading. With other words,
-    // their "May merge" line would no longer mention the gaps.
-    let summary = summary_with_gaps(sections, gaps).replace("not checked: ", "not judged: ");
-    let mut out = format!("### hagen check: {summary}");
+    let skipped = list_skipped_files(gaps);
+    // With `--since`, a list of the whole repository's gaps would be the same in every comment.
+    let gaps = Vec::from_iter(gaps.iter().filter(|gap| gap.changed_files.is_none()).cloned());
     let kinds = kinds::group_findings(sections);
+
+    let mut heading = vec![summary(sections).trim_end().to_owned()];
+    heading.extend(quote_worst(&kinds).filter(|quote| quote.len() <= limit / 2));
+    heading.extend(match skipped.len() {
+        0 => summarize_gaps(&gaps).map(|counts| counts.replace("not checked: ", GAP_WORDS)),
+        1 => Some(format!("{GAP_WORDS}1 changed file")),
+        count => Some(format!("{GAP_WORDS}{count} changed files")),
+    });
+    let mut out = format!("### hagen check: {}\n", heading.join("; "));
+    let skipped = tabulate_skipped_files("checked", &skipped, limit.saturating_sub(out.len()) / 2);
+
     if !kinds.is_empty() {
         out.push_str("\n| | where | what |\n|---|---|---|\n");
     }
@@ -46,19 +64,68 @@ pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap], places: Plac
                 .unwrap_or_default()
         ));
     }
-    out += &fit::take_fitting(&rows, limit.saturating_sub(out.len()), |at| {
+    out += &fit::take_fitting(&rows, limit.saturating_sub(out.len() + skipped.len()), |at| {
         format!("| | | and {} more rules |\n", rows.len() - at)
     });
+    out += &skipped;
+
     let mut blocks = vec![String::new(); kinds.len()];
     blocks
         .iter_mut()
         .zip(&kinds)
         .for_each(|(block, kind)| write_details(block, kind, places));
-    blocks.extend(render_gaps(gaps, places));
+    blocks.extend(render_gaps(&gaps, places));
     blocks.push(render_waivers(sections));
     let rest = |_| "\nMore details do not fit into this comment; `hagen check` prints them.\n".to_owned();
     out += &fit::take_fitting(&blocks, limit.saturating_sub(out.len()), rest);
     out
+}
+
+/// The first finding that fails the check, or else the first error or warning.
+fn quote_worst(kinds: &[FindingGroup<'_>]) -> Option<String> {
+    let findings = || kinds.iter().flat_map(|kind| kind.wordings.iter().flatten());
+    let (section, finding) = findings()
+        .find(|(section, finding)| is_failing(section, finding))
+        .or_else(|| findings().find(|(_, finding)| finding.level != Level::Info))?;
+
+    let mut title: String = finding.title.chars().take(MAX_QUOTED_CHARS).collect();
+    if title.len() < finding.title.len() {
+        title.push('…');
+    }
+    let quote = format!(
+        "worst: {} {} ({})",
+        code_span(&finding.id),
+        escape_text(&title),
+        code_span(&file_and_line(section, finding))
+    );
+    // A script would cut the heading at these words, and text from the files would leave its code span.
+    Some(quote.replace(GAP_WORDS, &GAP_WORDS.replace(' ', "\u{a0}")))
+}
+
+/// The changed files that were not "checked" or not "compared", in at most `room` bytes.
+/// `examples/ci/scripts/skipped.awk` joins the tables of both commands.
+pub(super) fn tabulate_skipped_files(verb: &str, files: &[SkippedFile], room: usize) -> String {
+    let header = format!("\n| changed file that was not {verb} | why | next step |\n|---|---|---|\n");
+    let mut rows: Vec<String> = files.iter().map(skipped_row).collect();
+    // If the room is short, the names of the files matter more than the causes.
+    if header.len() + fit::total_size(&rows) > room {
+        for (row, skipped) in rows.iter_mut().zip(files) {
+            *row = format!("| {} | | |\n", code_span(&skipped.file));
+        }
+    }
+    let rows = fit::take_fitting(&rows, room.saturating_sub(header.len()), |shown| {
+        format!("| and {} more | | |\n", files.len() - shown)
+    });
+    if rows.is_empty() { rows } else { header + &rows }
+}
+
+fn skipped_row(skipped: &SkippedFile) -> String {
+    format!(
+        "| {} | {} | {} |\n",
+        code_span(&skipped.file),
+        escape_text(&skipped.cause),
+        escape_text(&skipped.next_step)
+    )
 }
 
 /// A collapsible list for each reason why something was not judged.

@@ -13,6 +13,7 @@ mod merged_clusters;
 pub mod policy;
 mod rego_ids;
 pub mod rendered;
+pub(crate) mod revision;
 mod rule;
 mod spelling;
 mod stores;

@@ -219,6 +219,11 @@ fn configured_level<'a>(
     }
 }
 
+/// Whether the policy or a flag sets the level of a finding, even if it is the default level.
+pub(crate) fn sets_level(policy: &Policy, flags: &Flags, finding: &Diagnostic) -> bool {
+    configured_level(finding, &policy.levels, flags).is_some()
+}
+
 pub(super) fn is_raised_to_error(rule: &super::Rule, policy: &Policy, flags: &Flags) -> bool {
     let finding = rule.finding(Place::Value(Path::root()), "");
     matches!(

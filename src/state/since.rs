@@ -20,21 +20,27 @@ pub struct Since {
 /// Compares the files below the repository of a directory, whether committed or not, with those of the last common
 /// ancestor of `HEAD` and a revision.
 pub fn read(revision: &str, directory: &Path) -> Result<Since, SourceError> {
-    read_changes(revision, directory, "--find-renames")
+    read_changes("--since ", revision, directory, "--find-renames")
+}
+
+/// Like [`read`], but its errors name the flag of `diff`.
+pub(crate) fn read_against(revision: &str, directory: &Path) -> Result<Since, SourceError> {
+    read_changes("--against git:", revision, directory, "--find-renames")
 }
 
 /// Like [`read`], but a renamed file keeps its old name, by which other files referred to it.
 pub(crate) fn read_without_renames(revision: &str, directory: &Path) -> Result<Since, SourceError> {
-    read_changes(revision, directory, "--no-renames")
+    read_changes("--since ", revision, directory, "--no-renames")
 }
 
-fn read_changes(revision: &str, directory: &Path, renames: &str) -> Result<Since, SourceError> {
-    let source = format!("--since {revision}");
+/// `flag` is what the user typed before the revision.
+fn read_changes(flag: &str, revision: &str, directory: &Path, renames: &str) -> Result<Since, SourceError> {
+    let source = format!("{flag}{revision}");
     let source_error = |why: String, hint: &str| SourceError::new(&source, why, hint);
     if !is_revision(revision) {
         return Err(source_error(
             "it names no revision".to_owned(),
-            "name a branch, a tag or a commit: `--since origin/main`",
+            &format!("name a branch, a tag or a commit: `{flag}origin/main`"),
         ));
     }
     let directory = directory.to_string_lossy();
@@ -60,7 +66,7 @@ fn read_changes(revision: &str, directory: &Path, renames: &str) -> Result<Since
         ])
         .is_ok()
         {
-            let hint = format!("the branch exists only as a remote branch: use `--since origin/{revision}`");
+            let hint = format!("the branch exists only as a remote branch: use `{flag}origin/{revision}`");
             source_error(format!("there is no revision `{revision}`"), &hint)
         } else {
             source_error(
@@ -111,6 +117,12 @@ fn read_changes(revision: &str, directory: &Path, renames: &str) -> Result<Since
         top: top.canonicalize().unwrap_or(top),
         files,
     })
+}
+
+/// The files in the index of the repository at `top`.
+pub(crate) fn list_tracked(top: &Path) -> Result<Vec<String>, SourceError> {
+    let top = top.to_string_lossy();
+    Ok(split_names(&git_output(&top, &["-C", &top, "ls-files", "-z"], &[])?))
 }
 
 /// The files of `git diff --name-status`, each with the name that it had; none for a new one.

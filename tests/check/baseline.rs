@@ -516,17 +516,17 @@ fn since_a_revision_only_what_the_change_brought_counts() {
     shell.write("k8s/a.yaml", &format!("# why\n{}", ingress("a", OLD)));
     git(&shell, "mv k8s/b.yaml k8s/renamed.yaml");
     shell.run(SINCE).exits(0);
-    // A fault whose line was changed is the change's, and so is one in a file that git does not know yet.
+    // A fault whose line was changed is still old. A fault in a file that git does not know yet is new.
     shell.write("k8s/a.yaml", &ingress("a", LATER));
     shell.write("k8s/new.yaml", &ingress("new", OLD));
     let printed = shell.run(SINCE).exits(1).err;
     assert!(
-        printed.contains("`a`") && printed.contains("k8s/new.yaml:1") && printed.contains("2 errors, "),
+        !printed.contains("`a`") && printed.contains("k8s/new.yaml:1") && printed.contains("1 error, "),
         "{printed}"
     );
     git(&shell, "add .");
     git(&shell, "commit --quiet -m second");
-    assert!(shell.run(SINCE).exits(1).err.contains("2 errors, "));
+    assert!(shell.run(SINCE).exits(1).err.contains("1 error, "));
     // A deletion causes a finding in another file.
     git(&shell, "reset --quiet --hard main");
     shell.write("k8s/d.yaml", &shell.read("k8s/d.yaml").replace("app: d", "app: e"));

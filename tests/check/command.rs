@@ -452,7 +452,7 @@ fn several_reports_come_of_one_run() {
     );
     let page = shell.run(&format!("{CHECK} --format markdown")).exits(1).out;
     assert!(
-        page.starts_with("### hagen check: 1 error, 1 warning\n") && page.contains("`over.yaml:8`"),
+        page.starts_with("### hagen check: 1 error, 1 warning; worst: `") && page.contains("`over.yaml:8`"),
         "{page}"
     );
     // Two reports on one stream would be mixed.

@@ -145,6 +145,8 @@ fn every_format_says_it() {
     shell.write("r/kafka.yaml", &kafka());
     shell.git("add -A").exits(0);
     shell.git("commit -qm first").exits(0);
+    // With `--since`, the Markdown report lists only changed files.
+    shell.write("r/kafka.yaml", &(kafka() + "\n"));
     let formats = [
         "human", "concise", "json", "sarif", "junit", "github", "gitlab", "markdown",
     ];
@@ -168,7 +170,12 @@ fn every_format_says_it() {
             assert!(parts.iter().all(|part| report.contains(part)), "{way}: {report}");
         }
         // CI scripts look for these words, so they differ from the rest of the report.
-        shell.assert_contains(".markdown", &["; not judged: 1 object"]);
+        let noun = if way.contains("--since") {
+            "changed file"
+        } else {
+            "object"
+        };
+        shell.assert_contains(".markdown", &[&format!("; not judged: 1 {noun}")]);
         shell.assert_contains(".junit", &["<testsuite name=\"not judged\""]);
     }
     let schema = jsonschema::validator_for(&hagen::report::schema()).unwrap();

@@ -87,7 +87,7 @@ pub struct Check {
     /// Write all findings without a waiver to the `--baseline` file. Lines about inputs that this run does not check are kept.
     #[arg(long, conflicts_with_all = ["since", "environment"], help_heading = "Existing findings")]
     pub write_baseline: bool,
-    /// Fail only on findings that are new or changed since the merge base of `HEAD` and this git revision. Uncommitted changes count
+    /// Fail only on findings that are new or worse since the merge base of `HEAD` and this git revision. Uncommitted changes count
     /// too.
     #[arg(long, value_name = "REVISION", help_heading = "Existing findings")]
     pub since: Option<String>,

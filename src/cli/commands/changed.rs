@@ -1,14 +1,19 @@
 //! `hagen check --changed`: reads as much as a check of the whole directory, and reports on the files of a commit.
+//! Also finds the changed files that `hagen check --since` could not check.
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::{Component, Path, PathBuf};
 
 use ignore::gitignore::Gitignore;
 
+use super::since::InputHistory;
+use crate::cli::build::BuildResults;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::Diagnostic;
 use crate::diagnostics::gap::{CoverageGap, GapReason};
 use crate::document::{Document, Span};
+use crate::scan::coverage::is_configuration_name;
+use crate::write::LOCK;
 
 /// The default context of changed files: the working directory, since a Deployment's budget may lie anywhere in it.
 /// Top-level entries that git ignores are left out, as they are in a fresh checkout.
@@ -37,6 +42,35 @@ pub(super) fn context_paths(touched: &[PathBuf]) -> Result<Vec<PathBuf>, Failure
         context.extend(kept.map(|entry| paths::relative_to_cwd(&entry.path())));
     }
     Ok(context.into_iter().collect())
+}
+
+/// The changed files that a gap leaves unchecked, in whole or in part.
+pub(super) fn find_unchecked_changes(
+    gap: &CoverageGap,
+    history: &InputHistory,
+    builds: &BuildResults,
+    document: &Document,
+) -> BTreeSet<String> {
+    let path_of = |file: u32| Some(Path::new(&document.sources.get(file as usize)?.name));
+    let mut sources = builds.unbuilt_sources(gap.span);
+    sources.insert(gap.span.file);
+    sources.extend(gap.patch_file);
+    let mut paths: Vec<&Path> = sources.into_iter().filter_map(path_of).collect();
+    // The gap of a chart points at Chart.yaml, and stands for its templates and values too.
+    if gap.reason == GapReason::Chart {
+        paths.extend(path_of(gap.span.file).and_then(Path::parent));
+    }
+
+    let may_be_deployed = |name: &String| {
+        if gap.reason == GapReason::Excluded {
+            is_configuration_name(name)
+        } else {
+            let path = Path::new(name);
+            !path.ends_with(LOCK) && path.extension().is_none_or(|extension| extension != "md")
+        }
+    };
+    let changed = paths.into_iter().flat_map(|path| history.changed_names(path));
+    changed.filter(may_be_deployed).collect()
 }
 
 /// Keeps the findings that show a line of a changed file, and the gaps that leave such a file unjudged.

@@ -23,6 +23,7 @@ use crate::render::{Engine, Selection, render_assessed};
 use crate::report::coverage::LocatedGap;
 use crate::report::{self, CheckFormat, Section};
 use crate::rules::policy::{self, Flags};
+use crate::rules::revision::{RevisionComparison, RevisionInventory};
 use crate::rules::{about, rendered};
 use crate::verdict::Assessed;
 use crate::verify::verify;
@@ -185,12 +186,16 @@ fn mark_known_findings(
                 "the merge base of `HEAD` and `{since}` has no valid blueprint: every finding is new"
             ));
         }
-        let parts = former_runs
-            .as_deref()
-            .unwrap_or(runs)
-            .iter()
-            .map(|run| (&run.loaded.document, run.findings.as_slice()));
-        revision = Some(known_findings::to_baseline(parts));
+        let former_runs = former_runs.as_deref().unwrap_or(runs);
+        let mut comparison = RevisionComparison::new(take_inventory(former_runs), take_inventory(runs));
+        for run in former_runs {
+            comparison.add_old(&run.loaded.document, run.loaded.environment.as_deref(), &run.findings);
+        }
+        // An invalid blueprint lists no services, so all of them would look new.
+        if !former_runs.is_empty() && former_runs.iter().all(|run| run.loaded.blueprint.is_some()) {
+            excuse_new_services(&comparison, runs, flags);
+        }
+        revision = Some(comparison);
     }
     // Rules do not run on an invalid blueprint, so its findings are incomplete.
     let whole = runs.iter().all(|run| run.loaded.blueprint.is_some());
@@ -204,10 +209,32 @@ fn mark_known_findings(
         .iter_mut()
         .map(|run| RunFindings {
             document: &run.loaded.document,
+            environment: run.loaded.environment.as_deref(),
             findings: &mut run.findings,
         })
         .collect();
     known_findings::mark_existing(args, &mut parts, before, output)
+}
+
+fn take_inventory(runs: &[BlueprintRun]) -> RevisionInventory {
+    let mut inventory = RevisionInventory::default();
+    for run in runs {
+        if let Some(blueprint) = &run.loaded.blueprint {
+            inventory.add_blueprint(blueprint, run.loaded.environment.as_deref());
+        }
+    }
+    inventory
+}
+
+fn excuse_new_services(comparison: &RevisionComparison, runs: &mut [BlueprintRun], flags: &Flags) {
+    // An environment does not repeat the findings of the base, so a level in any environment counts.
+    let blueprints = runs.iter().filter_map(|run| run.loaded.blueprint.as_ref());
+    let policies: Vec<_> = blueprints.map(|blueprint| blueprint.spec.policy.clone()).collect();
+    let is_configured = |finding: &Diagnostic| policies.iter().any(|own| policy::sets_level(own, flags, finding));
+    for run in runs {
+        comparison.excuse_new_applications(&mut run.findings, is_configured);
+        load::sort(&run.loaded.document, &mut run.findings);
+    }
 }
 
 fn check_inputs(

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::changed::keep_touched;
+use super::changed::{find_unchecked_changes, keep_touched};
 use super::checked::CheckedInput;
 use super::collect::{CollectedFiles, collect_at_revision, collect_files};
 use super::gaps::{drop_excluded, unread_gaps};
@@ -27,6 +27,7 @@ use crate::rules;
 use crate::rules::about::{self, Trees};
 use crate::rules::baseline;
 use crate::rules::policy::{self, Flags};
+use crate::rules::revision::{RevisionComparison, RevisionInventory};
 use crate::rules::waiver;
 use crate::scan::coverage::find_gaps;
 use crate::scan::placeholders::has_placeholder;
@@ -68,22 +69,21 @@ pub(super) fn check_paths(
     }
     let revision = match former {
         None => None,
-        Some(None) => Some(known_findings::to_baseline(std::iter::once((
-            &results.document,
-            results.findings.as_slice(),
-        )))),
+        Some(None) => Some(compare_results(&results, &results)),
         Some(Some(former)) => {
             let history = since.as_ref().zip(args.since.as_ref()).filter(|_| args.build);
             let files = history
                 .map(|(since, revision)| since.former_files(revision))
                 .transpose()?;
             let former = run_rules(former, files, check, ProgressLine::new(output), &mut Console::silent())?;
-            Some(known_findings::to_baseline(std::iter::once((
-                &former.document,
-                former.findings.as_slice(),
-            ))))
+            Some(compare_results(&former, &results))
         }
     };
+    if let Some(revision) = &revision {
+        let is_configured = |finding: &Diagnostic| args.path_levels.sets_level(&results.document, flags, finding);
+        revision.excuse_new_applications(&mut results.findings, is_configured);
+        load::sort(&results.document, &mut results.findings);
+    }
     let before = PriorFindings {
         revision,
         read: std::mem::take(&mut results.read),
@@ -100,6 +100,7 @@ pub(super) fn check_paths(
         args,
         &mut [RunFindings {
             document: &document,
+            environment: None,
             findings: &mut findings,
         }],
         before,
@@ -126,7 +127,9 @@ pub(super) fn check_paths(
     let mut notes = builds.describe_assumptions(output.location_limit());
     notes.push(summary);
     notes.extend(note);
-    let gaps = LocatedGap::locate_all(&gaps, &document);
+    let gaps = LocatedGap::locate_with_changes(&gaps, &document, |gap| {
+        Some(find_unchecked_changes(gap, since.as_ref()?, &builds, &document))
+    });
     Ok(CheckedInput {
         environment: None,
         document,
@@ -136,6 +139,12 @@ pub(super) fn check_paths(
         fails,
         notes,
     })
+}
+
+fn compare_results(former: &FileCheckResults, current: &FileCheckResults) -> RevisionComparison {
+    let mut comparison = RevisionComparison::new(former.inventory.clone(), current.inventory.clone());
+    comparison.add_old(&former.document, None, &former.findings);
+    comparison
 }
 
 /// What the checks of both revisions have in common.
@@ -157,6 +166,8 @@ struct FileCheckResults {
     summary: String,
     gaps: Vec<CoverageGap>,
     builds: BuildResults,
+    /// Empty without `--since`.
+    inventory: RevisionInventory,
     /// Whether no file is of a supported kind.
     is_empty: bool,
 }
@@ -227,6 +238,13 @@ fn run_rules(
     judged.extend(run_policies(&file_set)?);
     builds.replace_findings(&mut judged, &file_set, &args.excluded, run_policies)?;
     found.extend(judged);
+    let mut inventory = RevisionInventory::default();
+    if args.since.is_some() {
+        inventory.add_files(&file_set, None);
+        for (label, files) in builds.labelled_outputs() {
+            inventory.add_files(files, Some(label));
+        }
+    }
     let policy = Policy::default();
     let mut sources = Arc::unwrap_or_clone(std::mem::take(&mut file_set.sources));
     builds.append_sources(&mut sources);
@@ -286,6 +304,7 @@ fn run_rules(
         summary: reported,
         gaps,
         builds,
+        inventory,
         is_empty,
     })
 }

@@ -15,6 +15,7 @@ use crate::document::{Document, text};
 use crate::report::one_line;
 use crate::rules::baseline::{self, Baseline, Broken, Entry, Held, Run};
 use crate::rules::policy;
+use crate::rules::revision::{CurrentFinding, RevisionComparison};
 
 /// The size limit of a baseline. It holds about half a million findings.
 const MAX_BASELINE_BYTES: u64 = 64 << 20;
@@ -22,13 +23,14 @@ const MAX_BASELINE_BYTES: u64 = 64 << 20;
 /// The findings of one run, with their document.
 pub(super) struct RunFindings<'a> {
     pub document: &'a Document,
+    pub environment: Option<&'a str>,
     pub findings: &'a mut [Diagnostic],
 }
 
 /// The inputs of the comparison with earlier findings.
 pub(super) struct PriorFindings {
     /// The findings at the `--since` revision, under the current file names.
-    pub revision: Option<Baseline>,
+    pub revision: Option<RevisionComparison>,
     /// The fully checked files. Baseline entries of other files are left alone.
     pub read: HashSet<String>,
 }
@@ -50,16 +52,8 @@ pub(super) fn mark_existing(
         Some(path) => apply_baseline(args, &BaselineFile::new(path), parts, &before.read, output)?,
         None => None,
     };
-    if let Some(mut revision) = before.revision {
-        let names: HashSet<&str> = parts
-            .iter()
-            .flat_map(|part| &part.document.sources)
-            .map(|source| source.name.as_str())
-            .collect();
-        let mut candidates = baseline_candidates(args, parts, |name| name.to_owned(), finding_fingerprint);
-        baseline::compare(&mut revision, &mut candidates, BaselineState::Unchanged, |file| {
-            !names.contains(file)
-        });
+    if let Some(revision) = before.revision {
+        revision.mark_unchanged(comparable_findings(args, parts));
     }
     Ok(note)
 }
@@ -73,7 +67,7 @@ fn apply_baseline(
     output: &mut Console,
 ) -> Result<Option<String>, Failure> {
     let read: BTreeSet<String> = read.iter().map(|name| file.relative_name(name)).collect();
-    let mut candidates = baseline_candidates(args, parts, |name| file.relative_name(name), |_, _| String::new());
+    let mut candidates = baseline_candidates(args, parts, file);
     candidates.retain(|candidate| !baseline::is_unreadable(&candidate.entry.rule));
     let mut known = if args.write_baseline {
         file.salvage_entries()?
@@ -227,46 +221,37 @@ impl BaselineScope<'_> {
     }
 }
 
-/// The findings that a baseline can hold, with their keys. Errors that invalidate a blueprint are excluded.
-fn baseline_candidates<'a>(
-    args: &Check,
-    parts: &'a mut [RunFindings<'_>],
-    name: impl Fn(&str) -> String,
-    fingerprint: impl Fn(&Document, &Diagnostic) -> String,
-) -> Vec<Held<'a>> {
+/// The findings that can count as existing. Errors that invalidate a blueprint are excluded.
+fn comparable_findings<'a>(args: &Check, parts: &'a mut [RunFindings<'_>]) -> Vec<CurrentFinding<'a>> {
     let in_files = !args.from.is_empty();
     let mut all = Vec::new();
     for part in parts {
-        let document = part.document;
         for finding in part.findings.iter_mut() {
             let needs_build = args.require_coverage && is_build_failure(finding);
-            if !finding.counts() || needs_build || (!in_files && policy::is_fixed(finding)) {
+            if finding.waived.is_some() || needs_build || (!in_files && policy::is_fixed(finding)) {
                 continue;
             }
-            let entry = Entry::of(finding, name(finding_file(document, finding)));
-            let fingerprint = fingerprint(document, finding);
-            all.push(Held {
+            all.push(CurrentFinding {
+                document: part.document,
+                environment: part.environment,
                 finding,
-                entry,
-                said: fingerprint,
             });
         }
     }
     all
 }
 
-/// The findings of a revision.
-pub(super) fn to_baseline<'a>(parts: impl Iterator<Item = (&'a Document, &'a [Diagnostic])>) -> Baseline {
-    let mut baseline = Baseline::default();
-    for (document, findings) in parts {
-        for finding in findings.iter().filter(|finding| finding.waived.is_none()) {
-            baseline.add_with_message(
-                Entry::of(finding, finding_file(document, finding).to_owned()),
-                finding_fingerprint(document, finding),
-            );
-        }
+/// The findings that a baseline can hold, with their keys.
+fn baseline_candidates<'a>(args: &Check, parts: &'a mut [RunFindings<'_>], file: &BaselineFile) -> Vec<Held<'a>> {
+    let mut candidates = Vec::new();
+    for CurrentFinding { document, finding, .. } in comparable_findings(args, parts) {
+        candidates.push(Held {
+            entry: Entry::of(finding, file.relative_name(finding_file(document, finding))),
+            finding,
+            said: String::new(),
+        });
     }
-    baseline
+    candidates
 }
 
 fn finding_file<'a>(document: &'a Document, finding: &Diagnostic) -> &'a str {
@@ -275,27 +260,6 @@ fn finding_file<'a>(document: &'a Document, finding: &Diagnostic) -> &'a str {
         .sources
         .get(span.file as usize)
         .map_or("", |source| source.name.as_str())
-}
-
-/// A finding's title and source lines; if they differ, a change has touched the finding.
-fn finding_fingerprint(document: &Document, finding: &Diagnostic) -> String {
-    // Its subject already says how it fails.
-    if is_build_failure(finding) {
-        return String::new();
-    }
-    let mut fingerprint = finding.title.clone();
-    for label in std::iter::once(&finding.primary).chain(&finding.related) {
-        let span = document.span(&label.place);
-        let source = document.sources.get(span.file as usize);
-        let marked = source.and_then(|source| source.text.get(span.start as usize..span.end as usize));
-        fingerprint.push('\n');
-        fingerprint.push_str(marked.and_then(|text| text.lines().next()).unwrap_or_default().trim());
-        // An unreadable file may hide other problems, so any change to it counts.
-        if baseline::is_unreadable(&finding.id) {
-            fingerprint.push_str(source.map_or("", |source| &source.text));
-        }
-    }
-    fingerprint
 }
 
 struct BaselineFile {

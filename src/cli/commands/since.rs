@@ -1,38 +1,57 @@
-//! `hagen check --since`: the inputs of a check as they were at a revision.
+//! `check --since` and `diff --files`: the inputs of a command as they were at a revision.
 
 use std::path::{Path, PathBuf};
 
 use crate::blueprint::load::Decoded;
-use crate::cli::Failure;
 use crate::cli::build::FormerFiles;
-use crate::state::since;
+use crate::cli::{Failure, paths};
+use crate::state::{SourceError, since};
 
 /// The changes to a check's inputs since a revision.
 pub(super) struct InputHistory {
     changes: since::Since,
 }
 
+/// The absolute path without links, also of a file that does not exist.
+pub(super) fn real_path(path: &Path) -> PathBuf {
+    if let Ok(real) = path.canonicalize() {
+        return real;
+    }
+    let whole = paths::normalize(path);
+    match whole.parent().zip(whole.file_name()) {
+        Some((parent, name)) => real_path(parent).join(name),
+        None => whole,
+    }
+}
+
 impl InputHistory {
     /// Looks for the changes in the repository that the inputs lie in.
     pub(crate) fn read(revision: &str, inputs: &[PathBuf]) -> Result<Self, Failure> {
-        let mut places = Vec::new();
-        for input in inputs {
-            if input.as_os_str() == "-" {
-                return Err(Failure::new("standard input has no revision").hint("name the file instead of `-`"));
-            }
-            places.push(
-                input
-                    .canonicalize()
-                    .map_err(|error| Failure::from_io("read", input, &error))?,
-            );
+        for input in inputs.iter().filter(|input| input.as_os_str() != "-") {
+            input
+                .canonicalize()
+                .map_err(|error| Failure::from_io("read", input, &error))?;
         }
+        Self::read_with(inputs, |directory| since::read(revision, directory))
+    }
+
+    /// The same for `--against git:REVISION`. The change may have deleted an input.
+    pub(crate) fn read_against(revision: &str, inputs: &[PathBuf]) -> Result<Self, Failure> {
+        Self::read_with(inputs, |directory| since::read_against(revision, directory))
+    }
+
+    fn read_with(
+        inputs: &[PathBuf],
+        read: impl Fn(&Path) -> Result<since::Since, SourceError>,
+    ) -> Result<Self, Failure> {
+        if inputs.iter().any(|input| input.as_os_str() == "-") {
+            return Err(Failure::new("standard input has no revision").hint("name the file instead of `-`"));
+        }
+
+        let places = Vec::from_iter(inputs.iter().map(|input| real_path(input)));
         let first = places.first().map_or_else(|| Path::new("."), PathBuf::as_path);
-        let directory = if first.is_dir() {
-            first
-        } else {
-            first.parent().unwrap_or(first)
-        };
-        let changes = since::read(revision, directory).map_err(|problem| super::source_error::to_failure(&problem))?;
+        let directory = first.ancestors().find(|part| part.is_dir()).unwrap_or(first);
+        let changes = read(directory).map_err(|problem| super::source_error::to_failure(&problem))?;
         if let Some(at) = places.iter().position(|place| !place.starts_with(&changes.top)) {
             let input = inputs[at].display();
             let top = changes.top.display();
@@ -42,11 +61,34 @@ impl InputHistory {
         Ok(Self { changes })
     }
 
+    /// The directory of the repository, without links.
+    pub(crate) fn top(&self) -> &Path {
+        &self.changes.top
+    }
+
+    /// The files in git's index, by their names from the root of the repository.
+    pub(crate) fn tracked_files(&self) -> Result<Vec<String>, Failure> {
+        since::list_tracked(&self.changes.top).map_err(|problem| super::source_error::to_failure(&problem))
+    }
+
     /// The changed files as a build of the revision needs them.
     pub(crate) fn former_files(&self, revision: &str) -> Result<FormerFiles, Failure> {
         let since::Since { top, files } = since::read_without_renames(revision, &self.changes.top)
             .map_err(|problem| super::source_error::to_failure(&problem))?;
         Ok(files.into_iter().map(|(path, bytes)| (top.join(path), bytes)).collect())
+    }
+
+    /// The added, changed and deleted files at or below a path, by their names from the root of the repository.
+    pub(crate) fn changed_names(&self, path: &Path) -> Vec<String> {
+        let real = Path::new(".").join(path).canonicalize().unwrap_or_default();
+        let Ok(below) = real.strip_prefix(&self.changes.top) else {
+            return Vec::new();
+        };
+        let following = self.changes.files.range(below.to_path_buf()..).map(|(file, _)| file);
+        following
+            .take_while(|file| file.starts_with(below))
+            .map(|file| crate::cli::paths::with_slashes(file))
+            .collect()
     }
 
     /// A file's earlier contents: `None` if it is unchanged, `Some(None)` if it did not exist.
@@ -58,7 +100,7 @@ impl InputHistory {
 
     /// The files below a directory that are gone, by the names that they would have, with their bytes.
     pub(crate) fn deleted_files(&self, directory: &Path) -> Vec<(PathBuf, &[u8])> {
-        let whole = directory.canonicalize().unwrap_or_else(|_| directory.to_path_buf());
+        let whole = real_path(directory);
         let former = self
             .changes
             .files

@@ -1,0 +1,142 @@
+//! `check --since`: decides which findings a change has caused or made worse.
+
+mod inventory;
+mod severity;
+mod sighting;
+
+use std::collections::BTreeMap;
+
+use super::kubernetes::{NO_DIGEST_TITLE, only_pod_title};
+use super::level::lower;
+use crate::diagnostics::{BaselineState, Diagnostic, Level, Place};
+use crate::document::Document;
+pub(crate) use inventory::RevisionInventory;
+use sighting::{FaultKey, FindingSighting};
+
+/// The findings of an earlier revision, and what existed then and exists now.
+pub(crate) struct RevisionComparison {
+    old_findings: BTreeMap<FaultKey, Vec<FindingSighting>>,
+    before: RevisionInventory,
+    now: RevisionInventory,
+}
+
+/// A finding of the current files.
+pub(crate) struct CurrentFinding<'a> {
+    pub document: &'a Document,
+    pub environment: Option<&'a str>,
+    pub finding: &'a mut Diagnostic,
+}
+
+impl RevisionComparison {
+    pub(crate) const fn new(before: RevisionInventory, now: RevisionInventory) -> Self {
+        Self {
+            old_findings: BTreeMap::new(),
+            before,
+            now,
+        }
+    }
+
+    /// Adds findings of the earlier revision, which must use the current file names.
+    pub(crate) fn add_old(&mut self, document: &Document, environment: Option<&str>, findings: &[Diagnostic]) {
+        let unwaived = findings.iter().filter(|finding| finding.waived.is_none());
+        let mut sightings: Vec<_> = unwaived
+            .map(|finding| FindingSighting::new(document, environment, finding))
+            .collect();
+        share_first_use_levels(&mut sightings);
+        for sighting in sightings {
+            self.old_findings
+                .entry(sighting.key.clone())
+                .or_default()
+                .push(sighting);
+        }
+    }
+
+    /// Lowers the warning about the only pod of a new application, because no existing service gets worse by it.
+    pub(crate) fn excuse_new_applications(
+        &self,
+        findings: &mut [Diagnostic],
+        has_configured_level: impl Fn(&Diagnostic) -> bool,
+    ) {
+        for name in self.now.new_applications(&self.before) {
+            let title = only_pod_title("requests", name);
+            for finding in findings.iter_mut().filter(|finding| finding.title == title) {
+                if !has_configured_level(finding) {
+                    lower(finding, Level::Info, "this change adds the application");
+                }
+            }
+        }
+    }
+
+    /// Marks the findings that the earlier revision had too. Each old finding accounts for one current finding.
+    pub(crate) fn mark_unchanged(mut self, current: Vec<CurrentFinding<'_>>) {
+        let lost_digest = self.now.find_lost_digest(&self.before);
+        let mut unpaired = Vec::new();
+        for CurrentFinding {
+            document,
+            environment,
+            finding,
+        } in current
+        {
+            // One finding stands for all images without a digest, so the old finding would hide this loss.
+            if let Some(field) = lost_digest.filter(|_| finding.title == NO_DIGEST_TITLE) {
+                finding.primary.place = Place::Value(field.clone());
+                "had a digest before this change".clone_into(&mut finding.primary.text);
+            } else {
+                unpaired.push((FindingSighting::new(document, environment, finding), finding));
+            }
+        }
+
+        // The closest pairs come first. Otherwise a new finding could take the partner of an untouched finding.
+        for closeness in [PairCloseness::Untouched, PairCloseness::Edited, PairCloseness::Moved] {
+            let is_pair = |new: &FindingSighting, old: &FindingSighting| match closeness {
+                PairCloseness::Untouched => new.has_place_of(old) && !old.is_worse_than(new),
+                PairCloseness::Edited => new.has_place_of(old),
+                PairCloseness::Moved => new.has_moved_from(old, &self.before, &self.now),
+            };
+            for (new, finding) in std::mem::take(&mut unpaired) {
+                let Some(olds) = self.old_findings.get_mut(&new.key) else {
+                    continue;
+                };
+                let Some(at) = olds
+                    .iter()
+                    .position(|old| is_pair(&new, old) && !new.is_worse_than(old))
+                else {
+                    unpaired.push((new, finding));
+                    continue;
+                };
+                olds.swap_remove(at);
+                // A finding of the baseline keeps that state.
+                if !finding.is_known() {
+                    finding.past = Some(BaselineState::Unchanged);
+                }
+            }
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+enum PairCloseness {
+    Untouched,
+    Edited,
+    Moved,
+}
+
+/// Two rules warn at the first use of an image or a controller, and report further uses as infos. When the first use
+/// is removed or its file is renamed, the warning passes to another use, which has not become worse.
+fn share_first_use_levels(sightings: &mut [FindingSighting]) {
+    let mut groups: BTreeMap<(&str, &str), Vec<&mut Level>> = BTreeMap::new();
+    for FindingSighting { key, value, level, .. } in sightings {
+        let used = match key.rule.as_str() {
+            "K8002" => value.as_str(),
+            "K8031" => "ingress-nginx",
+            _ => continue,
+        };
+        groups.entry((key.rule.as_str(), used)).or_default().push(level);
+    }
+    for levels in groups.into_values() {
+        let worst = levels.iter().fold(Level::Info, |worst, level| worst.min(**level));
+        for level in levels {
+            *level = worst;
+        }
+    }
+}
