@@ -77,6 +77,13 @@ pub(crate) fn new_record(has_answers: bool) -> RiskRating {
     }
 }
 
+pub(crate) fn further_host() -> RiskRating {
+    RiskRating::new(
+        Risk::Reload,
+        "a host name is added, and the existing names keep their routes",
+    )
+}
+
 pub(crate) fn leftover_record() -> RiskRating {
     RiskRating::new(
         Risk::DnsVisible,

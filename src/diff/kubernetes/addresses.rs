@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::subject::ChangedField;
 use super::workloads::immutable;
 use crate::blueprint::names::COMPONENT;
+use crate::diff::content::dns::further_host;
 use crate::diff::{Risk, RiskRating};
 use crate::kubernetes::external_dns;
 use crate::kubernetes::tree::array_or_empty;
@@ -89,7 +90,8 @@ fn admits_more() -> RiskRating {
 pub(super) fn rate_route_field(field: &ChangedField<'_>) -> Option<RiskRating> {
     Some(match field.keys.strip_prefix(&["spec"])? {
         ["infrastructure", "annotations", name] => rate_balancer_annotation(name)?,
-        ["hostnames" | "hosts"] if field.only_adds_items() => admits_more(),
+        ["hostnames" | "hosts"] | ["tls" | "servers", "hosts"] if field.only_adds_items() => admits_more(),
+        ["rules"] if only_adds_hosts(field) => further_host(),
         ["hostnames" | "hosts"] | ["rules", "host"] | ["listeners", "hostname" | "port"] => {
             RiskRating::new(Risk::Outage, "clients that still use the old address get no answer")
         }
@@ -111,6 +113,20 @@ pub(super) fn rate_route_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ] => RiskRating::new(Risk::BriefOutage, "requests immediately take another route"),
         _ => return None,
     })
+}
+
+/// Whether an Ingress keeps its rules, and gains only rules for new hosts. A rule for a host that an Ingress already
+/// serves can take requests from it.
+fn only_adds_hosts(field: &ChangedField<'_>) -> bool {
+    let ingresses = field.region.old.iter().filter(|object| object["kind"] == "Ingress");
+    let served: BTreeSet<&str> = ingresses
+        .chain([&field.old])
+        .flat_map(|ingress| array_or_empty(&ingress["spec"]["rules"]))
+        .filter_map(|rule| rule["host"].as_str())
+        .collect();
+    let has_new_host = |rule: &Value| rule["host"].as_str().is_some_and(|host| !served.contains(host));
+    let other_rules = array_or_empty(field.after).iter().filter(|rule| !has_new_host(rule));
+    other_rules.eq(array_or_empty(field.before))
 }
 
 /// Whether an Ingress no longer has a rule for one of its hosts.

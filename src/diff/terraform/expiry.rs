@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::conditions::is_unset;
 use super::creation::reference_to;
+use super::host_names::record_name;
 use super::paths::{path_prefixes, without_keys};
 use super::resource::{TerraformResource, TerraformValue, plain_text};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating};
@@ -63,6 +64,8 @@ pub(crate) struct BucketHistory {
     unversioned: BTreeSet<String>,
     /// The references to the new resources of all types.
     pub(super) created: BTreeSet<String>,
+    /// The names of the DNS records before the change.
+    pub(super) record_names: BTreeSet<String>,
 }
 
 impl BucketHistory {
@@ -75,7 +78,9 @@ impl BucketHistory {
         let mut versioned = BTreeSet::new();
         let after = Vec::from_iter(after);
         let mut created = BTreeSet::from_iter(after.iter().copied().filter_map(reference_to));
+        let mut record_names = BTreeSet::new();
         for resource in before {
+            record_names.extend(record_name(resource));
             if let Some(reference) = reference_to(resource) {
                 created.remove(&reference);
             }
@@ -94,6 +99,7 @@ impl BucketHistory {
             new: &wanted - &existing,
             unversioned: &existing - &versioned,
             created,
+            record_names,
         }
     }
 

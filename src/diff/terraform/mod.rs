@@ -7,6 +7,7 @@ mod conditions;
 mod creation;
 mod evaluate;
 mod expiry;
+mod host_names;
 mod paths;
 mod rating;
 mod resource;

@@ -7,9 +7,11 @@ use serde_json::{Value, json};
 use super::conditions::{AttributeEdit, is_additive, is_unset};
 use super::creation::{changes_nothing_else, find_intrusion};
 use super::expiry::{BucketHistory, change_kind, compare_expiry};
+use super::host_names::{is_further_record, routes_further_hosts};
 use super::paths::{path_prefixes, without_keys};
 use super::resource::{TerraformResource, TerraformValue};
 use super::rules::named_rating;
+use crate::diff::content::dns::{further_host, new_record};
 use crate::diff::mask::NOT_SHOWN;
 use crate::diff::{Change, Risk, RiskRating};
 
@@ -42,6 +44,9 @@ pub(crate) fn rate_creation(resource: &TerraformResource, history: &BucketHistor
     }
     if resource.rules.create.is_none() && changes_nothing_else(resource, &history.created) {
         return RiskRating::new(Risk::None, "the resource is new");
+    }
+    if is_further_record(resource, &history.record_names) {
+        return new_record(false);
     }
     let rating = rate_action(resource.rules.create.as_ref(), "creating", resource);
     if !history.expires_existing(resource) {
@@ -140,7 +145,12 @@ fn compare_at(old: &TerraformResource, new: &TerraformResource, path: &str, basi
         .flatten()
         .find(|(transition, _)| edit.is(**transition))
         .map(|(_, name)| name);
-    let graded = name.and_then(|name| named_rating(name)).unwrap_or_else(|| {
+    let rating = if routes_further_hosts(old, new, path) {
+        Some(further_host())
+    } else {
+        name.and_then(|name| named_rating(name))
+    };
+    let graded = rating.unwrap_or_else(|| {
         RiskRating::unrated(match after {
             Some(TerraformValue::Expression(_)) => "the new value is known only when Terraform runs".to_owned(),
             _ => format!("hagen does not know the effect of this change to `{}`", new.kind),

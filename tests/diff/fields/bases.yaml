@@ -106,6 +106,14 @@ alb:
   edge: {ingress: alb}
 aliased:
   services: {api: {route: {aliases: [www.example.com]}}}
+blog:
+  services:
+    blog:
+      image: us-docker.pkg.dev/shop-prod/shop/blog:1.0@OLD
+      port: 8080
+      probes: {readiness: {http: /ready}}
+      exposure: public
+      route: {host: blog.example.com}
 entries:
   extends: tuned
   platform:
@@ -349,6 +357,14 @@ redis:
       image: example.com/redis:7.2.5@OLD
       storage: {size: 20Gi, class: fast}
       backup: {image: example.com/redis-backup:1.0@OLD}
+redis-8:
+  redis: {main: {image: example.com/redis:8.2.1@OLD}}
+valkey:
+  extends: redis
+  redis: {main: {image: example.com/valkey:8.1.3@OLD}}
+valkey-9:
+  extends: redis
+  redis: {main: {image: example.com/valkey:9.0.0@OLD}}
 four-shards:
   redis: {main: {shards: 4}}
 sentinel:
