@@ -18,6 +18,9 @@ use crate::render::{ArtifactKind, ArtifactSet};
 /// A larger first number of a tag is a year or counts builds.
 const MAX_MAJOR_VERSION: u32 = 99;
 
+pub(super) const OTHER_STORE: &str =
+    "the pods are pointed at another datastore, and hagen cannot tell whether it contains the same data";
+
 /// `are_rendered` says that the differences show only what hagen renders or has rendered, unlike those of a plan.
 pub(super) fn rate_lasting_effects(
     blueprint: &Blueprint,
@@ -173,6 +176,17 @@ fn location(value: Option<&Value>) -> (&str, &str) {
     (url.host_and_port().0, path.trim_end_matches('/'))
 }
 
+/// Whether the new text of a setting names another datastore, for a pod in `namespace`.
+pub(super) fn points_at_other_store(name: &str, before: &str, after: &str, namespace: &str) -> bool {
+    let variables = StoreVariables {
+        namespace: namespace.to_owned(),
+        ..StoreVariables::default()
+    };
+    selects_store(name, before)
+        && location(Some(&before.into())) != location(Some(&after.into()))
+        && !variables.is_same_address(name, before, after)
+}
+
 impl StoreVariables {
     fn new(blueprint: &Blueprint) -> Self {
         let postgres = blueprint
@@ -251,6 +265,10 @@ impl StoreVariables {
         let variable = variable_name(change).unwrap_or_default();
         let before = text_of(change.before.as_ref());
         let after = text_of(change.after.as_ref());
+        self.is_same_address(variable, before, after)
+    }
+
+    fn is_same_address(&self, variable: &str, before: &str, after: &str) -> bool {
         let servers = self.server_names(variable, before);
         !servers.is_empty()
             && servers == self.server_names(variable, after)
@@ -295,9 +313,7 @@ impl StoreVariables {
                 None => !added.is_empty() && added.iter().all(|new| before != location(new.after.as_ref())),
             };
             if moves {
-                let why = "the pods are pointed at another datastore, and hagen cannot tell whether it contains the \
-                           same data";
-                change.graded = RiskRating::unrated(why);
+                change.graded = RiskRating::unrated(OTHER_STORE);
             }
         }
     }

@@ -25,12 +25,17 @@ pub struct Masks {
 
 /// The side of a change that a value is on.
 #[derive(Clone, Copy)]
-enum MaskedSide<'a> {
+pub(super) enum MaskedSide<'a> {
     /// With the value that is rendered in its place, or null.
     Deployed(&'a Value),
     Rendered,
     /// A whole new object. It has passed `verify`, so a field such as `secretKey` holds only a name.
     Added,
+}
+
+impl MaskedSide<'_> {
+    /// A value that the other side does not have.
+    pub(super) const UNPAIRED: MaskedSide<'static> = MaskedSide::Deployed(&Value::Null);
 }
 
 impl Masks {
@@ -84,10 +89,9 @@ impl Masks {
     }
 
     /// Hides the masked values where reasons, instructions and changed lines repeat them without their names.
-    fn mask_quotations(&mut self, difference: &mut Difference) {
+    pub(super) fn mask_quotations(&mut self, difference: &mut Difference) {
         let mut values = std::mem::take(&mut self.recent);
-        // A short value or a plain word may stand there by chance.
-        values.retain(|value| value.len() >= 16 || value.len() >= 6 && !value.chars().all(char::is_lowercase));
+        values.retain(|value| is_distinctive(value));
         if values.is_empty() {
             return;
         }
@@ -98,6 +102,7 @@ impl Masks {
             return;
         };
         let placeholders: Vec<String> = values.iter().map(|value| self.placeholder_for(value)).collect();
+        self.recent.clear();
         let lines = difference
             .hunks
             .iter_mut()
@@ -149,6 +154,7 @@ impl Masks {
     fn mask_value(&mut self, value: &mut Value, position: ValuePosition<'_>, side: MaskedSide<'_>) {
         match value {
             Value::String(text) if self.is_hidden_whole(text, position, side) => *text = self.placeholder_for(text),
+            Value::String(text) if is_image(position.name, text) => {}
             // A new fleet has megabytes of scripts and pages, and `verify` has read them.
             Value::String(text) if matches!(side, MaskedSide::Added) && is_plain_file(text, position) => {}
             Value::String(text) => *text = self.mask_embedded_json(text, side).unwrap_or_else(|| self.text(text)),
@@ -179,7 +185,7 @@ impl Masks {
         }
     }
 
-    fn is_hidden_whole(&self, text: &str, position: ValuePosition<'_>, side: MaskedSide<'_>) -> bool {
+    pub(super) fn is_hidden_whole(&self, text: &str, position: ValuePosition<'_>, side: MaskedSide<'_>) -> bool {
         let name = position.name;
         if position.scope == MaskScope::Opaque {
             return true;
@@ -251,7 +257,7 @@ impl Masks {
     }
 
     /// Hides the words of a command that are credentials only by the words before them: `redis-cli -a WORD`.
-    fn mask_command(&mut self, words: &mut [Value]) {
+    pub(super) fn mask_command(&mut self, words: &mut [Value]) {
         let Some(all) = words.iter().map(Value::as_str).collect::<Option<Vec<_>>>() else {
             return;
         };
@@ -303,11 +309,25 @@ impl Masks {
         })
     }
 
-    fn placeholder_for(&mut self, secret: &str) -> String {
+    pub(super) fn placeholder_for(&mut self, secret: &str) -> String {
         let next = self.numbers.len() + 1;
         self.recent.push(secret.to_owned());
         format!("(secret {})", self.numbers.entry(secret.to_owned()).or_insert(next))
     }
+}
+
+/// Whether a value is unlikely to stand in another text by chance, as a short value or a plain word may.
+pub(super) fn is_distinctive(value: &str) -> bool {
+    value.len() >= 16 || value.len() >= 6 && !value.chars().all(char::is_lowercase)
+}
+
+/// Whether a field names an image. The detector would read `valkey:TAG` as a key and its value.
+pub(super) fn is_image(field: &str, text: &str) -> bool {
+    let (name, digest) = text.split_once("@sha256:").unwrap_or((text, ""));
+    (matches!(field, "image" | "imageName") || !digest.is_empty())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || "/:._-".contains(c))
+        && digest.chars().all(|c| c.is_ascii_hexdigit())
+        && credential::find_tokens(text).is_empty()
 }
 
 fn is_plain_file(text: &str, position: ValuePosition<'_>) -> bool {

@@ -18,6 +18,34 @@ pub(super) enum MaskScope {
     Variable,
 }
 
+/// A step of the printed path of a change.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum PathStep<'a> {
+    Key(&'a str),
+    /// A list item by its name.
+    Item(&'a str),
+    Index,
+}
+
+pub(super) fn split_path(mut path: &str) -> Vec<PathStep<'_>> {
+    let mut steps = Vec::new();
+    while !path.is_empty() {
+        let (step, behind) = match path.strip_prefix('[') {
+            Some(inner) => inner.split_once(']').unwrap_or((inner, "")),
+            None => path.split_at(path.find(['.', '[']).unwrap_or(path.len())),
+        };
+        steps.push(if !path.starts_with('[') || step.starts_with('"') {
+            PathStep::Key(step.trim_matches('"'))
+        } else if step.bytes().all(|byte| byte.is_ascii_digit()) {
+            PathStep::Index
+        } else {
+            PathStep::Item(step)
+        });
+        path = behind.trim_start_matches(['.', ':', ' ']);
+    }
+    steps
+}
+
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ValuePosition<'a> {
     pub scope: MaskScope,
@@ -42,19 +70,13 @@ impl<'a> ValuePosition<'a> {
             parent: "",
         }
         .with_kind(kind);
-        let mut rest = at;
-        while !rest.is_empty() {
-            let (step, behind) = match rest.strip_prefix('[') {
-                Some(inner) => inner.split_once(']').unwrap_or((inner, "")),
-                None => rest.split_at(rest.find(['.', '[']).unwrap_or(rest.len())),
+        for step in split_path(at) {
+            position = match step {
+                // Some sources write an index as a key: `passwords.0`.
+                PathStep::Key(key) if key.bytes().all(|byte| byte.is_ascii_digit()) => position.enter_item(),
+                PathStep::Key(name) | PathStep::Item(name) => position.enter_key(name),
+                PathStep::Index => position.enter_item(),
             };
-            let is_index = step.bytes().all(|byte| byte.is_ascii_digit());
-            position = if is_index {
-                position.enter_item()
-            } else {
-                position.enter_key(step.trim_matches('"'))
-            };
-            rest = behind.trim_start_matches(['.', ':', ' ']);
         }
         position
     }

@@ -31,12 +31,48 @@ pub(crate) struct Regression {
     pub objective: RecordedObjective,
     /// The previous objective in seconds, or in percent. Null if the items had no such value.
     pub before: Option<f64>,
-    /// The current objective. Null if there is none.
+    /// The current objective. Null if there is none; with `--files`, the loss or the outage is then permanent.
     pub after: Option<f64>,
     /// The ids of `hagen assess`. Empty for a service level.
     pub scenarios: BTreeSet<String>,
-    /// The services and datastores that regress in one or more of these scenarios.
+    /// The services and datastores that regress in one or more of these scenarios. With `--files`: the objects.
     pub items: BTreeSet<String>,
+}
+
+/// The result of `--fail-on-regression` on hand-written manifests.
+pub(crate) struct ObjectiveComparison {
+    pub regressions: Vec<Regression>,
+    /// A sentence for each part whose objectives could not be compared.
+    pub gaps: Vec<String>,
+    /// Whether the objectives of any datastore or volume were compared.
+    pub has_results: bool,
+}
+
+/// Compares two records of the same items. Only an objective that was met and now fails is a regression.
+pub(crate) fn compare_kept_items(mut before: TargetRecord, mut after: TargetRecord) -> ObjectiveComparison {
+    let has_results = !before.items.is_empty();
+    let mut unknown = BTreeSet::new();
+    for (item, targets) in &mut after.items {
+        let met = before.items.entry(item.clone()).or_default();
+        met.retain(|old| old.misses.is_empty());
+        let is_unread = targets.is_empty() && !met.is_empty();
+        targets.retain(|new| met.iter().any(|old| old.key() == new.key()));
+
+        let worst = targets.iter().flat_map(|new| new.misses.values()).max();
+        if is_unread || worst == Some(&Verdict::Unknown) {
+            unknown.insert(item.clone());
+        }
+    }
+
+    let mut regressions = compare_records(&before, &after);
+    regressions.retain(|regression| regression.what == RegressionKind::Fails);
+    let describe =
+        |item| format!("the recovery of `{item}` can no longer be evaluated; `hagen assess --from` says why");
+    ObjectiveComparison {
+        regressions,
+        gaps: unknown.iter().map(describe).collect(),
+        has_results,
+    }
 }
 
 /// Compares the targets of a blueprint with those of a tree. The error says why they cannot be compared.

@@ -46,7 +46,7 @@ pub(crate) fn merge_renames(differences: Vec<Difference>) -> Vec<Difference> {
         .collect();
     // Match large items first; small ones follow their renames.
     for few in [false, true] {
-        let mut found: Vec<(usize, usize, usize)> = Vec::new();
+        let mut found: Vec<(usize, usize, usize, usize)> = Vec::new();
         for (to, wanted) in missing
             .iter()
             .enumerate()
@@ -60,12 +60,13 @@ pub(crate) fn merge_renames(differences: Vec<Difference>) -> Vec<Difference> {
                 let enough = new[to].len() >= MIN_FIELDS || few && (names.0 == names.1 || renamed.contains(&names));
                 let share = new[to].intersection(&old[from]).count() * 100 / new[to].len().max(1);
                 if enough && share >= MIN_SIMILARITY {
-                    found.push((100 - share, to, from));
+                    // Many PVCs have the same content, and only their names show which one became which.
+                    found.push((100 - share, strsim::levenshtein(&names.0, &names.1), to, from));
                 }
             }
         }
         found.sort_unstable();
-        for (_, to, from) in found {
+        for (_, _, to, from) in found {
             if missing[to].moved_from.is_some() {
                 continue;
             }

@@ -8,6 +8,7 @@ use super::{Comparison, Difference, Risk, RiskRating};
 // `RiskRating` is released with public fields only, so it cannot gain a flag. Only this module knows these markers.
 const UNRATED: &str = "review it; if it is safe, name the field, object or file in `--accept-unrated`";
 const ACCEPTED: &str = "`--accept-unrated` accepts it";
+const ROUTINE: &str = "review it; it is none of the changes that hagen knows to endanger data";
 
 /// The lists of a Cluster whose path accepts a change to any of their items.
 const WHOLE_LISTS: [&str; 2] = ["spec.plugins", "spec.managed.roles"];
@@ -16,6 +17,11 @@ impl RiskRating {
     /// The rating of a change whose effect hagen does not know. `why` says what is unknown.
     pub(crate) fn unrated(why: impl Into<Cow<'static, str>>) -> Self {
         Self::new(Risk::DataLoss, why).by(UNRATED)
+    }
+
+    /// The rating of an unknown change to a hand-written object. Most of them are routine, so they count as a reload.
+    pub(crate) fn routine(why: impl Into<Cow<'static, str>>) -> Self {
+        Self::new(Risk::Reload, why).by(ROUTINE)
     }
 
     /// Keeps the instructions of an unrated change, because others would make it look rated.
@@ -32,7 +38,7 @@ impl RiskRating {
 
     /// Whether a rule gave this rating.
     pub(crate) fn is_rated(&self) -> bool {
-        !matches!(self.how.as_deref(), Some(UNRATED | ACCEPTED))
+        !matches!(self.how.as_deref(), Some(UNRATED | ACCEPTED | ROUTINE))
     }
 
     pub(crate) fn is_accepted(&self) -> bool {

@@ -16,6 +16,7 @@ pub(crate) mod placeholders;
 pub(crate) mod provisioners;
 pub(crate) mod quantities;
 pub(crate) mod redis_clients;
+pub(crate) mod redis_files;
 pub mod secrets;
 pub(crate) mod setting;
 pub(crate) mod shell;

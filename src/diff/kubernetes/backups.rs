@@ -42,7 +42,7 @@ pub(super) fn rate_suspension(field: &ChangedField<'_>) -> RiskRating {
 }
 
 /// The longest time between two runs; `None` if the schedule never runs.
-fn longest_gap(kind: &str, schedule: &Value) -> Result<Option<Duration>, String> {
+pub(in crate::diff) fn longest_gap(kind: &str, schedule: &Value) -> Result<Option<Duration>, String> {
     let text = schedule.text("");
     // The schedules of CloudNativePG begin with the seconds.
     match read_operator_schedule(text).filter(|_| kind == "ScheduledBackup") {

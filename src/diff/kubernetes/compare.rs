@@ -54,6 +54,31 @@ pub(super) fn compare_object(
     live: &Value,
     against: &CompareSettings<'_>,
 ) -> Vec<Change> {
+    let fields = compare_fields(subject, rendered, live, against);
+    fields.into_iter().map(|field| field.change).collect()
+}
+
+/// A change with the path of its field. The settings of a file in a ConfigMap have the path of that file.
+pub(in crate::diff) struct FieldChange {
+    pub steps: Vec<Step>,
+    pub change: Change,
+}
+
+/// The changes between two versions of an object that hagen did not render.
+pub(in crate::diff) fn compare_handwritten(old: &Value, new: &Value, region: ComparedObjects<'_>) -> Vec<FieldChange> {
+    let settings = CompareSettings {
+        region,
+        ..CompareSettings::RENDERED
+    };
+    compare_fields(RiskSubject::handwritten(new), new, old, &settings)
+}
+
+fn compare_fields(
+    subject: RiskSubject<'_>,
+    rendered: &Value,
+    live: &Value,
+    against: &CompareSettings<'_>,
+) -> Vec<FieldChange> {
     let owners = Owners::from_object(live, against.manager);
     let mut wanted = defaults::strip_server_fields(rendered);
     let mut live_now = defaults::strip_server_fields(live);
@@ -89,7 +114,7 @@ struct ObjectDiffer<'w> {
     live: &'w Value,
     /// The path, with the deployed item of each list on the way.
     path: Vec<(Step, Option<&'w Value>)>,
-    changes: Vec<Change>,
+    changes: Vec<FieldChange>,
     /// The rendered object without defaults.
     rendered: &'w Value,
 }
@@ -219,16 +244,16 @@ impl<'w> ObjectDiffer<'w> {
         } else {
             return;
         };
-        let at = format_path(&self.steps());
-        let before = Some(live.clone());
-        self.changes.push(Change {
-            at,
+        let steps = self.steps();
+        let change = Change {
+            at: format_path(&steps),
             what: ChangeKind::Changed,
-            before,
+            before: Some(live.clone()),
             after: None,
             owner: None,
             graded: rating,
-        });
+        };
+        self.changes.push(FieldChange { steps, change });
     }
 
     /// Handles a field that is rendered but not deployed.
@@ -316,7 +341,7 @@ impl<'w> ObjectDiffer<'w> {
                 self.push_change(ChangeKind::Left, Some(live), None);
                 self.changes[first..]
                     .iter_mut()
-                    .for_each(|change| change.owner = Some(name.clone()));
+                    .for_each(|field| field.change.owner = Some(name.clone()));
             }
             FieldOwner::Hagen => self.push_change(ChangeKind::Left, Some(live), None),
             _ if !self.against.unmanaged && self.is_harmless(&keys) => {}
@@ -445,8 +470,10 @@ impl<'w> ObjectDiffer<'w> {
             owner,
             graded: risk::rate_field(&field),
         };
-        self.changes
-            .extend(config_maps::split_entry(&field, &change).unwrap_or_else(|| vec![change]));
+        for change in config_maps::split_entry(&field, &change).unwrap_or_else(|| vec![change]) {
+            let steps = steps.clone();
+            self.changes.push(FieldChange { steps, change });
+        }
     }
 }
 

@@ -8,7 +8,8 @@ use crate::diff::{Change, ChangeKind, Risk, RiskRating, content};
 
 /// Splits the change of a file in a ConfigMap into one change for each setting. `None` for any other field.
 pub(super) fn split_entry(field: &ChangedField<'_>, whole: &Change) -> Option<Vec<Change>> {
-    if field.subject.kind != "ConfigMap" {
+    // The rules for files go by the names of hagen's own files.
+    if field.subject.kind != "ConfigMap" || field.subject.is_handwritten {
         return None;
     }
     let ["data", key] = field.keys else { return None };

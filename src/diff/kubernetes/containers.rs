@@ -8,6 +8,7 @@ use super::subject::{ChangedField, StorePart, image_version, pod_template, strin
 use crate::blueprint::fence;
 use crate::diff::content::settings::{changed_passphrase, other_database};
 use crate::diff::{Risk, RiskRating};
+use crate::knowledge::redis_files::find_fork_conflict;
 use crate::kubernetes::tree::array_or_empty;
 
 /// The fields of a pod that decide where it runs and how it stops, but not what it does.
@@ -26,7 +27,8 @@ const PLACEMENT: [&str; 10] = [
 
 /// Rates the field at `keys` below the template. `restart` is the rating of a change that only needs new pods.
 pub(super) fn rate_template_field(field: &ChangedField<'_>, keys: &[&str], restart: RiskRating) -> Option<RiskRating> {
-    if loses_claim(field, keys) {
+    // A hand-written workload may rename its volumes, so `handwritten` compares its PVCs instead.
+    if !field.subject.is_handwritten && loses_claim(field, keys) {
         let why = "a persistent volume is no longer mounted where it was, so the pods start without its data";
         return Some(RiskRating::new(Risk::DataLoss, why).by("keep the volume and its path, or copy the data first"));
     }
@@ -114,21 +116,30 @@ fn rate_container_field(field: &ChangedField<'_>, keys: &[&str], restart: RiskRa
         } else {
             RiskRating::new(Risk::DataLoss, "without this container, no backup can read the member")
         }),
-        ["image"] if is_downgrade(field) => Some(
-            RiskRating::new(
-                Risk::Recreate,
-                "an earlier version may not read the files that the deployed one wrote",
-            )
-            .by("keep the deployed version, or copy the data into a new datastore"),
-        ),
-        ["image" | "imagePullPolicy" | "resources" | "ports", ..]
-        | ["livenessProbe" | "readinessProbe" | "startupProbe", ..] => Some(restart),
+        ["image"] => Some(rate_unreadable_files(field).unwrap_or(restart)),
+        ["imagePullPolicy" | "resources" | "ports", ..] | ["livenessProbe" | "readinessProbe" | "startupProbe", ..] => {
+            Some(restart)
+        }
         // Certificates and passwords are mounted read-only. A writable mount may cover the data.
         ["volumeMounts"] if field.after["readOnly"] == true || field.before["readOnly"] == true => Some(restart),
         ["env", ..] => rate_variable(field, field.item_of("env")?, restart),
         ["command"] if field.subject.part == Some(StorePart::Etcd) => rate_etcd_flags(field, restart),
         _ => None,
     }
+}
+
+/// Rates an image that cannot start on the data of the deployed image.
+fn rate_unreadable_files(field: &ChangedField<'_>) -> Option<RiskRating> {
+    if is_downgrade(field) {
+        let why = "an earlier version may not read the files that the deployed one wrote";
+        let how = "keep the deployed version, or copy the data into a new datastore";
+        return Some(RiskRating::new(Risk::Recreate, why).by(how));
+    }
+
+    // A team that has emptied or converted the volumes can accept the other engine with `--accept-unrated`.
+    let conflict = find_fork_conflict(field.before.as_str()?, field.after.as_str()?)?;
+    let why = format!("{conflict}, so a node with data does not start; copy the keys into a new datastore instead");
+    field.subject.holds_data().then(|| RiskRating::unrated(why))
 }
 
 /// The tag of a Patroni image is the user's own; its major version shows in the data directory instead.

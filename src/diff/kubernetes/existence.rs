@@ -34,7 +34,7 @@ pub(crate) fn pruned_by(manager: &str, change: &mut Change) {
 }
 
 /// Rates an object that does not exist among `old`. `was_rendered` says that the previous tree had it.
-pub(super) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) -> RiskRating {
+pub(in crate::diff) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) -> RiskRating {
     if object["kind"] == "Cluster"
         && let Some(rating) = rate_lost_cluster(object, old, was_rendered)
     {

@@ -34,15 +34,19 @@ use crate::document::{Path, Source, plain, yaml};
 use crate::render::{ArtifactKind, ArtifactSet, Selection};
 use crate::state::{DryRunResults, Dump, ObjectId as Id, Tree};
 
-pub(super) use backups::run_interval;
+pub(super) use backups::{longest_gap, run_interval};
 pub(super) use cloudnative::archives::ClusterArchive;
+pub(super) use compare::{FieldChange, compare_handwritten};
 #[cfg(feature = "live")]
 pub(crate) use equal::scalars_equal;
-pub(super) use existence::pruned_by;
+pub(super) use existence::{pruned_by, rate_creation};
+pub(super) use keys::item_key;
 use lifecycle::Adoption;
+pub(super) use objects::whole_change;
 use objects::{ClusterEvidence, RegionSides};
 pub(crate) use owners::{CLIENT_SIDE, GITOPS};
 pub(super) use region::{ByRegion, by_region};
+pub(super) use subject::{ARGO_OPTIONS, CLOUDNATIVE_GROUPS, ComparedObjects, FLUX_PRUNE};
 pub(super) use tree::compare_manifests;
 
 /// A rendered object.

@@ -258,7 +258,7 @@ impl RegionSides<'_> {
     }
 }
 
-fn whole_change(what: ChangeKind, rating: RiskRating) -> Change {
+pub(in crate::diff) fn whole_change(what: ChangeKind, rating: RiskRating) -> Change {
     Change {
         at: String::new(),
         what,

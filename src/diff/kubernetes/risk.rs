@@ -71,6 +71,9 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
     let reload = |why: &'static str| RiskRating::new(Risk::Reload, why);
     Some(match (subject.kind, field.keys) {
         _ if subject.group == "monitoring.coreos.com" => reload("the change takes effect without a restart"),
+        ("StorageClass", ["allowVolumeExpansion" | "allowedTopologies" | "mountOptions", ..]) => {
+            reload("the existing volumes stay as they are")
+        }
         ("PriorityClass", ["value" | "preemptionPolicy"])
         | ("StorageClass", _)
         | ("RoleBinding" | "ClusterRoleBinding", ["roleRef", ..]) => immutable(),

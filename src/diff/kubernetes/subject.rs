@@ -5,10 +5,13 @@ use serde_json::Value;
 use crate::blueprint::names::{ADOPTED, COMPONENT};
 use crate::diff::{RiskRating, Step};
 use crate::knowledge::image::ImageName;
+use crate::kubernetes::kinds::group_and_kind;
 use crate::kubernetes::tree::array_or_empty;
 
-pub(super) const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
-pub(super) const ARGO_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+pub(in crate::diff) const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
+pub(in crate::diff) const ARGO_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+/// The API groups of CloudNativePG, and of EDB's operator, which has the same fields.
+pub(in crate::diff) const CLOUDNATIVE_GROUPS: [&str; 2] = ["postgresql.cnpg.io", "postgresql.k8s.enterprisedb.io"];
 
 /// The part that an object plays for a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,6 +40,7 @@ pub(super) struct RiskSubject<'a> {
     pub on_delete: bool,
     /// Whether GitOps tools must not prune it. hagen writes the annotations of both tools together.
     pub is_kept: bool,
+    pub is_handwritten: bool,
 }
 
 impl<'a> RiskSubject<'a> {
@@ -50,11 +54,23 @@ impl<'a> RiskSubject<'a> {
             part: store_part(object),
             on_delete: string_at(object, "/spec/updateStrategy/type") == "OnDelete",
             is_kept: object["metadata"]["annotations"][FLUX_PRUNE] == "disabled",
+            is_handwritten: false,
+        }
+    }
+
+    /// Ignores labels, because `component: database` would select the rules for hagen's templates.
+    pub(super) fn handwritten(object: &'a Value) -> Self {
+        let subject = Self::of(object);
+        Self {
+            part: subject.part.filter(|_| subject.is_cnpg()),
+            is_kept: false,
+            is_handwritten: true,
+            ..subject
         }
     }
 
     pub(super) fn is_cnpg(self) -> bool {
-        self.group.ends_with(".cnpg.io")
+        self.group.ends_with(".cnpg.io") || CLOUDNATIVE_GROUPS.contains(&self.group)
     }
 
     /// Whether the object runs the members of a store.
@@ -65,8 +81,9 @@ impl<'a> RiskSubject<'a> {
 
 fn store_part(object: &Value) -> Option<StorePart> {
     // The `kubernetes` block can set any label on these.
-    if string_at(object, "/apiVersion").starts_with("postgresql.cnpg.io/") {
-        match string_at(object, "/kind") {
+    let (group, kind) = group_and_kind(object);
+    if CLOUDNATIVE_GROUPS.contains(&group) {
+        match kind {
             "Cluster" => return Some(StorePart::Postgres),
             "ScheduledBackup" => return Some(StorePart::Backup),
             _ => {}

@@ -64,7 +64,12 @@ impl<'a> ClusterArchive<'a> {
     }
 
     fn to_object_store(&self) -> Value {
-        json!({"apiVersion": "barmancloud.cnpg.io/v1", "kind": "ObjectStore", "spec": self.spec})
+        json!({
+            "apiVersion": "barmancloud.cnpg.io/v1",
+            "kind": "ObjectStore",
+            "metadata": {"name": self.store},
+            "spec": self.spec,
+        })
     }
 }
 
@@ -145,7 +150,9 @@ fn rate_other_store(field: &ChangedField<'_>, old: &ClusterArchive<'_>, new: &Cl
     if let Some(name) = old.store.filter(|_| old.spec.is_null()) {
         return unseen_store_rating(name);
     }
-    let switch = if old.store.is_none() {
+    let switch = if new.store.is_none() {
+        RiskRating::new(Risk::Reload, "the built-in Barman continues the same archive")
+    } else if old.store.is_none() {
         RiskRating::new(
             Risk::BriefOutage,
             "the Barman Cloud plugin continues the same archive; every instance restarts to get its sidecar, and the \
@@ -187,12 +194,11 @@ fn rate_store_settings(field: &ChangedField<'_>) -> Vec<RiskRating> {
     }
     if !field.before.is_object() && !field.after.is_object() {
         let mut rating = rate_object_store(field, restart_rating()).unwrap_or_else(|| field.unrated());
-        rating.why = format!(
-            "the new ObjectStore differs in `{}`: {}",
-            field.keys.join("."),
-            rating.why
-        )
-        .into();
+        // A hand-written Cluster may keep the built-in archive, which has no ObjectStore.
+        if !field.subject.name.is_empty() {
+            let path = field.keys.join(".");
+            rating.why = format!("the new ObjectStore differs in `{path}`: {}", rating.why).into();
+        }
         return vec![rating];
     }
 

@@ -283,7 +283,8 @@ fn image_family(cluster: &Value) -> &str {
 fn may_lose_extensions(field: &ChangedField<'_>) -> bool {
     let old = image_family(field.old);
     let is_plain = matches!(old, "postgres" | "postgresql");
-    !is_from_hagen(field.old) || !is_plain && old != image_family(field.new)
+    let is_takeover = !is_from_hagen(field.old) && !field.subject.is_handwritten;
+    is_takeover || !is_plain && old != image_family(field.new)
 }
 
 fn rate_image(field: &ChangedField<'_>) -> RiskRating {

@@ -1,0 +1,283 @@
+//! Finds the backups that a change removes, suspends, moves or weakens.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::fields::ObjectHazard;
+use super::index::IndexedSide;
+use super::kinds::{backup_row, field_names};
+use super::pods::read_pod;
+use super::settings::is_much_rarer;
+use crate::diff::kubernetes::longest_gap;
+use crate::diff::{Risk, RiskRating};
+use crate::knowledge::catalog::rows::BackupRow;
+use crate::knowledge::image::image_program;
+use crate::knowledge::units::Duration;
+use crate::kubernetes::backup_clues::BackupClues;
+use crate::kubernetes::fields::RowFields;
+use crate::kubernetes::retention::read_retention;
+use crate::kubernetes::tree::ObjectTree;
+use crate::scan::backups::{BackupJob, DumpDestination};
+use crate::scan::containers::ContainerView;
+
+/// A job with one of these words in its name looks after backups, but takes none.
+const UPKEEP_WORDS: &str = "alert check cleaner cleanup exporter maintenance monitor prune report unlock verify";
+
+/// An active schedule or destination of backups.
+#[derive(Default)]
+pub(super) struct ComparedBackup {
+    /// The PVCs, datastores or namespaces that it saves. Empty for all that it can reach.
+    targets: BTreeSet<String>,
+    /// The selectors and exclusions that narrow the targets.
+    limits: BTreeSet<String>,
+    gap: Option<Duration>,
+    /// `None` if backups are kept for ever, or for an unknown time.
+    retention: Option<Duration>,
+    written_retention: BTreeSet<String>,
+    destination: BTreeSet<String>,
+    has_log: bool,
+    /// `None` unless it is a single dump whose script shows where it goes.
+    reach: Option<DumpReach>,
+}
+
+/// The safest place that a dump gets to.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum DumpReach {
+    Pod,
+    Volume,
+    Remote,
+}
+
+/// The ways in which a backup gets weaker, the mildest first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum BackupLoss {
+    Rarer(Duration, Duration),
+    ShorterRetention,
+    NoLog,
+    Moved,
+    Nearer,
+    Narrowed,
+    Stopped,
+}
+
+fn texts_of<'a>(values: impl IntoIterator<Item = &'a Value>) -> BTreeSet<String> {
+    let texts = values.into_iter().map(|value| match value.as_str() {
+        Some(text) => text.trim_end_matches('/').to_owned(),
+        None => value.to_string(),
+    });
+    texts.filter(|text| !["", "*", "{}"].contains(&text.as_str())).collect()
+}
+
+impl ComparedBackup {
+    /// `None` if the schedule never runs. One that hagen cannot read is assumed to run.
+    fn on_schedule(object: &Value, schedule: &Value) -> Option<Self> {
+        // K8up picks one time within the period of `@daily-random`, and keeps it.
+        let schedule = Value::from(schedule.text("").trim_end_matches("-random"));
+        let gap = longest_gap(object.text("kind"), &schedule).transpose()?.ok();
+        Some(Self { gap, ..Self::default() })
+    }
+
+    fn from_row(row: &BackupRow, fields: &RowFields<'_, Value>) -> Option<Self> {
+        let mut switches = [&row.requires, &row.enabled].into_iter();
+        if fields.is_on(&row.paused) || switches.any(|paths| !paths.0.is_empty() && !fields.is_on(paths)) {
+            return None;
+        }
+        let is_destination = row.schedule.0.is_empty() && fields.is_on(&row.bucket);
+        let gap = if is_destination {
+            None
+        } else {
+            Self::on_schedule(fields.root, fields.first(&row.schedule)?)?.gap
+        };
+
+        let selector = row.selection.iter().map(|selection| &selection.selector);
+        let limits = row.doubts.iter().map(|doubt| &doubt.when).chain(selector);
+        let place = fields.within(fields.destination(row));
+        let mut destination = texts_of(place.all(&row.bucket).into_iter().chain(place.all(&row.endpoint)));
+        // Velero uses the location of this name if a schedule names none.
+        destination.remove("default");
+        Some(Self {
+            targets: texts_of(fields.all(&row.claim).into_iter().chain(fields.all(&row.store))),
+            limits: texts_of(limits.flat_map(|paths| fields.all(paths))),
+            gap,
+            retention: read_retention(row, fields, gap),
+            written_retention: texts_of(fields.all(&row.retention)),
+            destination,
+            reach: None,
+            has_log: row.log.as_ref().is_some_and(|log| fields.is_on(&log.enabled)),
+        })
+    }
+
+    pub(super) fn read_all(object: &Value, side: &IndexedSide<'_>) -> Vec<Self> {
+        if let Some(row) = backup_row(object) {
+            let entries = RowFields::new(object).each(&row.each);
+            return entries.iter().filter_map(|entry| Self::from_row(row, entry)).collect();
+        }
+
+        // CronJobs, CronWorkflows and the schedules of most backup tools share these fields.
+        let spec = &object["spec"];
+        let schedule = spec.get("schedule").unwrap_or(&spec["schedules"][0]);
+        let is_active = schedule.is_set() && spec["suspend"] != true && spec["paused"] != true;
+        if !is_active {
+            return Vec::new();
+        }
+        Vec::from_iter(Self::on_schedule(object, schedule).and_then(|backup| backup.with_job(object, side)))
+    }
+
+    /// `None` unless the scheduled object runs a dump, or has the kind, the name or the image of a backup.
+    fn with_job(mut self, object: &Value, side: &IndexedSide<'_>) -> Option<Self> {
+        let mut clues = BackupClues::default();
+        clues.add_text(object.text("kind"));
+        clues.add_text(object.text("metadata.name"));
+
+        if let Some(pod) = read_pod(object) {
+            let containers = ContainerView::read_pod(&pod, &|kind, name| side.find_core(kind, pod.namespace, name));
+            let job = BackupJob::read(pod, &containers);
+            let dumps = Vec::from_iter((0..job.steps.len()).filter(|at| job.steps[*at].dump.is_some()));
+            // Several dumps cannot be paired with those of the other revision.
+            if let [only] = dumps[..] {
+                self.add_dump(&job, only);
+            }
+            if !dumps.is_empty() {
+                return Some(self);
+            }
+            for container in &containers {
+                clues.add_text(image_program(container.image()));
+            }
+        }
+        (clues.names_backup() && !clues.has_any(UPKEEP_WORDS)).then_some(self)
+    }
+
+    fn add_dump(&mut self, job: &BackupJob<'_, Value>, dump: usize) {
+        self.reach = match job.destination(dump) {
+            DumpDestination::Pod(_) => Some(DumpReach::Pod),
+            DumpDestination::Volume(volume) => {
+                self.retention = job.steps.iter().filter_map(|step| step.retention(volume)).min();
+                self.written_retention
+                    .extend(self.retention.map(|time| time.to_string()));
+                Some(DumpReach::Volume)
+            }
+            DumpDestination::Remote => Some(DumpReach::Remote),
+            DumpDestination::Unknown => None,
+        };
+    }
+
+    /// What is lost if `new` takes the place of this backup.
+    fn compare_with(&self, new: &Self) -> Option<BackupLoss> {
+        let has_targets = new.targets.is_empty() || !self.targets.is_empty() && self.targets.is_subset(&new.targets);
+        // More frequent runs shorten the time that a number of backups spans, but nobody has given anything up.
+        let is_shorter = self.written_retention != new.written_retention
+            && new.retention.is_some()
+            && (self.retention.is_none() || new.retention < self.retention);
+
+        if !has_targets || !new.limits.is_subset(&self.limits) {
+            Some(BackupLoss::Narrowed)
+        } else if new.reach.is_some() && new.reach < self.reach {
+            Some(BackupLoss::Nearer)
+        } else if self.destination != new.destination {
+            Some(BackupLoss::Moved)
+        } else if self.has_log && !new.has_log {
+            Some(BackupLoss::NoLog)
+        } else if is_shorter {
+            Some(BackupLoss::ShorterRetention)
+        } else {
+            let (before, after) = self.gap.zip(new.gap)?;
+            is_much_rarer(before, after).then_some(BackupLoss::Rarer(before, after))
+        }
+    }
+}
+
+impl BackupLoss {
+    fn rating(&self) -> RiskRating {
+        let (why, how) = match self {
+            Self::Rarer(before, after) => (
+                &*format!("the time between two backups grows from {before:#} to {after:#}, so a restore loses more"),
+                "keep the schedule, unless your RPO allows the longer time",
+            ),
+            Self::ShorterRetention => (
+                "the retention is shorter, so older backups are deleted",
+                "keep the retention, or first copy the backups that you still need",
+            ),
+            Self::NoLog => (
+                "the log is no longer saved, so a restore loses all writes since the last backup",
+                "keep point-in-time recovery enabled",
+            ),
+            Self::Moved => (
+                "backups go to another destination, which may not contain the earlier ones",
+                "keep the old destination until a backup in the new one has been restored",
+            ),
+            Self::Nearer => (
+                "the dump is no longer uploaded, or no longer outlives its pod",
+                "keep the upload and the volume",
+            ),
+            Self::Narrowed => (
+                "this backup no longer covers all the data that it covered",
+                "keep its selection, or add another backup of that data",
+            ),
+            Self::Stopped => (
+                "these backups are no longer taken",
+                "keep them until another backup covers the same data",
+            ),
+        };
+        RiskRating::new(Risk::DataLoss, why.to_owned()).by(how)
+    }
+
+    /// The fields that can cause this loss. A CronJob has no row.
+    fn fields(&self, row: Option<&'static BackupRow>) -> Vec<&'static str> {
+        let Some(row) = row else {
+            return match self {
+                Self::Nearer | Self::ShorterRetention => vec!["command", "args", "volumes"],
+                _ => vec!["suspend", "paused", "schedule", "schedules"],
+            };
+        };
+        match self {
+            Self::Rarer(..) => field_names([&row.schedule]),
+            Self::ShorterRetention => field_names([&row.retention]),
+            Self::NoLog => field_names(row.log.iter().map(|log| &log.enabled)),
+            Self::Moved | Self::Nearer => field_names([&row.bucket, &row.endpoint]),
+            Self::Narrowed => field_names(row.doubts.iter().map(|it| &it.when).chain([&row.claim, &row.store])),
+            Self::Stopped => field_names([&row.paused, &row.enabled, &row.requires, &row.schedule, &row.each]),
+        }
+    }
+}
+
+/// The backups of the objects that a change adds, by kind and namespace. They may continue those of another object.
+pub(super) struct AddedBackups<'a>(BTreeMap<[&'a str; 2], Vec<ComparedBackup>>);
+
+fn kind_and_namespace(object: &Value) -> [&str; 2] {
+    [object.text("kind"), object.text("metadata.namespace")]
+}
+
+impl<'a> AddedBackups<'a> {
+    pub(super) fn find(old: &IndexedSide<'a>, new: &IndexedSide<'a>) -> Self {
+        let mut added = BTreeMap::<_, Vec<_>>::new();
+        for (_, &object) in new.objects.iter().filter(|(id, _)| !old.objects.contains_key(id)) {
+            let backups = ComparedBackup::read_all(&object.value, new);
+            added
+                .entry(kind_and_namespace(&object.value))
+                .or_default()
+                .extend(backups);
+        }
+        Self(added)
+    }
+
+    /// The worst loss among the backups of an object that no added object makes up for.
+    pub(super) fn find_loss(
+        &self,
+        object: &Value,
+        before: &[ComparedBackup],
+        after: &[ComparedBackup],
+    ) -> Option<ObjectHazard> {
+        let mut worst = None;
+        for backup in before {
+            let mut added = self.0.get(&kind_and_namespace(object)).into_iter().flatten();
+            if added.any(|new| backup.compare_with(new).is_none()) {
+                continue;
+            }
+            // `None` sorts first, so one remaining backup that is no weaker is enough.
+            let mildest = after.iter().map(|new| backup.compare_with(new)).min();
+            worst = worst.max(mildest.unwrap_or(Some(BackupLoss::Stopped)));
+        }
+        worst.map(|loss| ObjectHazard::new(&loss.fields(backup_row(object)), loss.rating()))
+    }
+}

@@ -1,0 +1,142 @@
+//! Compares hand-written manifests with an earlier revision, and rates the risk of each difference.
+//!
+//! The fields of an object are compared and rated as those of rendered output are. `lowering` then lets all but a few
+//! of those ratings pass, and `hazards` raises what endangers data. `removal` rates the objects that leave the files.
+
+mod backups;
+mod chart_data;
+mod chart_values;
+mod environment;
+mod fields;
+mod hazards;
+mod index;
+mod kinds;
+pub(crate) mod locate;
+mod lowering;
+mod objects;
+mod pods;
+mod pruning;
+mod releases;
+mod removal;
+mod roles;
+mod settings;
+pub(crate) mod sides;
+pub(crate) mod value_paths;
+mod versions;
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::kubernetes::{rate_creation, whole_change};
+use super::renames::merge_renames;
+use super::{ChangeKind, Comparison, Difference, RiskRating};
+use environment::IndexedEnvironment;
+use fields::LocatedChange;
+use index::object_name;
+use sides::{ManifestEnvironment, ManifestLine, ManifestObject, ManifestSides};
+
+/// The result of comparing both sides of a change. Nothing in it is masked yet.
+#[derive(Default)]
+pub(crate) struct ManifestComparison {
+    pub comparison: Comparison,
+    /// For each difference, in the same order, the line of its most dangerous change. A removal has its old line.
+    pub lines: Vec<ManifestLine>,
+}
+
+/// The differences of one environment.
+#[derive(Default)]
+struct EnvironmentChanges {
+    differences: Vec<Difference>,
+    /// By file and object. `Difference` is released, so it cannot carry its line through the search for renames.
+    lines: BTreeMap<(String, String), ManifestLine>,
+    same: usize,
+}
+
+impl EnvironmentChanges {
+    fn add(&mut self, object: &ManifestObject, what: ChangeKind, changes: Vec<LocatedChange>) {
+        // Of several equally dangerous changes, the first gives the line.
+        let Some(worst) = changes.iter().rev().max_by_key(|located| located.change.graded.risk) else {
+            self.same += 1;
+            return;
+        };
+        let artifact = worst.line.file.clone();
+        let subject = object_name(&object.value);
+        self.lines
+            .insert((artifact.clone(), subject.clone()), worst.line.clone());
+        self.differences.push(Difference {
+            region: None,
+            artifact,
+            subject,
+            what,
+            changes: changes.into_iter().map(|located| located.change).collect(),
+            origin: None,
+            moved_from: None,
+            hunks: Vec::new(),
+        });
+    }
+
+    /// Adds an object that exists on one side only.
+    fn add_whole(&mut self, object: &ManifestObject, what: ChangeKind, rating: RiskRating) {
+        let mut change = whole_change(what.clone(), rating);
+        let side = if what == ChangeKind::Left {
+            &mut change.before
+        } else {
+            &mut change.after
+        };
+        *side = Some(Value::clone(&object.value));
+        let line = (object.locate)(&[]);
+        self.add(object, what, vec![LocatedChange { change, line }]);
+    }
+}
+
+fn compare_environment(sides: &ManifestEnvironment) -> EnvironmentChanges {
+    let environment = IndexedEnvironment::new(sides);
+    let mut found = EnvironmentChanges::default();
+    for (id, new) in &environment.new.objects {
+        match environment.old.objects.get(id) {
+            Some(old) => found.add(
+                new,
+                ChangeKind::Changed,
+                objects::compare_versions(&environment, old, new),
+            ),
+            None => found.add_whole(new, ChangeKind::Missing, rate_creation(&new.value, &[], false)),
+        }
+    }
+    for (id, old) in &environment.old.objects {
+        if !environment.new.objects.contains_key(id) {
+            found.add_whole(old, ChangeKind::Left, removal::rate_removal(&environment, old));
+        }
+    }
+    for [old, new] in &sides.patches {
+        found.add(
+            new,
+            ChangeKind::Changed,
+            objects::compare_versions(&environment, old, new),
+        );
+    }
+    found
+}
+
+pub(crate) fn compare_sides(sides: &ManifestSides) -> ManifestComparison {
+    let mut all = ManifestComparison::default();
+    for environment in &sides.environments {
+        let found = compare_environment(environment);
+        let mut differences = merge_renames(found.differences);
+        differences.sort_by(|first, second| first.sort_key().cmp(&second.sort_key()));
+
+        all.comparison.same += found.same;
+        for mut difference in differences {
+            let key = (difference.artifact.clone(), difference.subject.clone());
+            all.lines.push(found.lines.get(&key).cloned().unwrap_or_default());
+            if difference.moved_from.is_some() {
+                // The first change is the creation. By itself it would read as harmless.
+                difference.changes[0].graded.why =
+                    "a new object is created, and takes nothing over from the old one".into();
+            }
+            difference.region.clone_from(&environment.name);
+            all.comparison.differences.push(difference);
+        }
+    }
+    all
+}
