@@ -7,6 +7,7 @@ mod check;
 mod examples;
 pub(crate) mod graph;
 pub(crate) mod import;
+pub(crate) mod manifests;
 pub(crate) mod recover;
 pub(crate) mod running;
 
@@ -118,6 +119,8 @@ pub enum Command {
     /// Render the configuration files from a blueprint.
     Render(Render),
     /// Compare the rendered files with what is deployed, and rate the risk of each change.
+    ///
+    /// With `--files`, hagen needs no blueprint: it compares hand-written manifests with an earlier git revision.
     ///
     /// Exit status: 0 no difference (with --max-risk: none above it), 1 differences, 2 a source that cannot be read or an invalid blueprint.
     Diff(Diff),
@@ -308,6 +311,8 @@ pub struct Render {
 
 /// Arguments of `diff`.
 #[derive(Debug, Args)]
+#[command(override_usage = "hagen diff [OPTIONS] [FILE]...\n       \
+                            hagen diff [OPTIONS] --files [PATH]... --against git:REVISION")]
 pub struct Diff {
     /// The blueprint.
     #[command(flatten)]
@@ -350,7 +355,8 @@ pub struct Diff {
     #[arg(long, value_enum, value_name = "RISK")]
     pub max_risk: Option<Risk>,
     /// Exit with 1 if an objective that the previous rendered output met is now missed or cannot be evaluated, or if an objective
-    /// is loosened or removed. Differences then count only above `--max-risk`.
+    /// is loosened or removed. With `--files`: if a datastore or volume can no longer be recovered, or now misses
+    /// `--rto` or `--rpo`. Differences then count only above `--max-risk`.
     #[arg(long)]
     pub fail_on_regression: bool,
     /// Accept the changes that hagen cannot rate in this object, file or field, as the report names it: 'Cluster shop/main',
@@ -372,6 +378,7 @@ pub struct Diff {
     #[arg(long)]
     pub show_unmanaged: bool,
     /// Show the values of variables that are deployed but not rendered, unless they look like credentials. Not for shared logs.
+    /// With `--files`, this applies to the variables of both revisions.
     #[arg(long)]
     pub show_variables: bool,
     /// Show the values that differ line by line, as a unified diff.
@@ -389,6 +396,9 @@ pub struct Diff {
     /// The maximum size of `--format markdown`. The table comes first, then as many details as fit. GitHub accepts 65536.
     #[arg(long, value_name = "BYTES", default_value_t = LIMIT, value_parser = parse_limit)]
     pub limit: usize,
+    /// The hand-written manifests that take the place of a blueprint.
+    #[command(flatten)]
+    pub(crate) manifests: manifests::ManifestArgs,
 }
 
 impl Diff {

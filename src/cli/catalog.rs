@@ -26,6 +26,7 @@ pub(super) fn load_catalogs(command: &Command) -> Result<(), Failure> {
         Command::Assess(args) => &args.running.catalog,
         Command::Graph(args) => &args.running.catalog,
         Command::Check(args) => &args.catalog,
+        Command::Diff(args) => &args.manifests.catalog,
         Command::Import(args) => &args.catalog,
         _ => &[],
     };

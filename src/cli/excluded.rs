@@ -9,7 +9,11 @@ use super::paths::normalize;
 
 /// Patterns as in a `.gitignore`, with the directory that they begin at.
 #[derive(Debug, Clone, Default)]
-pub struct Excluded(Option<Gitignore>);
+pub struct Excluded {
+    patterns: Option<Gitignore>,
+    /// Further files and directories, as absolute paths.
+    paths: Vec<PathBuf>,
+}
 
 impl Excluded {
     /// The hint for an invalid pattern.
@@ -29,13 +33,24 @@ impl Excluded {
         }
         builder
             .build()
-            .map(|patterns| Self(Some(patterns)))
+            .map(|patterns| Self {
+                patterns: Some(patterns),
+                paths: Vec::new(),
+            })
             .map_err(|error| error.to_string())
+    }
+
+    /// Also leaves out a file or directory.
+    pub(crate) fn add_path(&mut self, path: &Path) {
+        self.paths.push(normalize(path));
     }
 
     /// Whether a path is left out, or lies in a directory that is.
     pub fn has(&self, path: &Path) -> bool {
-        let Some(patterns) = self.0.as_ref().filter(|patterns| !patterns.is_empty()) else {
+        if self.paths.iter().any(|own| normalize(path).starts_with(own)) {
+            return true;
+        }
+        let Some(patterns) = self.patterns.as_ref().filter(|patterns| !patterns.is_empty()) else {
             return false;
         };
         let whole = normalize(path);

@@ -3,6 +3,7 @@
 //! Each workload becomes an adopted service. Supported settings move into its fields and the rest is kept verbatim, so
 //! the blueprint renders the running objects. Anything that the sources do not show becomes a comment, never a value.
 
+pub(crate) mod affected;
 mod cluster;
 mod container;
 mod controllers;
@@ -21,7 +22,7 @@ mod placeholders;
 mod places;
 mod proposals;
 mod regions;
-mod releases;
+pub(crate) mod releases;
 pub(crate) mod repair;
 mod rest;
 mod scope;
@@ -61,6 +62,8 @@ pub(crate) struct ImportError {
     pub why: String,
     /// The next step, if the sources suggest one.
     pub hint: Option<String>,
+    /// Whether the only fault is that the sources have no workload and no datastore.
+    pub is_empty: bool,
 }
 
 /// A blueprint that was imported.
@@ -179,6 +182,7 @@ fn explain_empty(
     ImportError {
         why: format!("hagen found no workload and no datastore{place}{reason}"),
         hint,
+        is_empty: true,
     }
 }
 
@@ -219,6 +223,7 @@ pub(crate) fn import_blueprint(
         return Err(ImportError {
             why: problem.title.clone(),
             hint: problem.fix.clone(),
+            is_empty: false,
         });
     }
     let cluster = ClusterObjects::new(&sources, &scope, options.now);

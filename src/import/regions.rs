@@ -84,6 +84,7 @@ fn site_zones(objects: &NamespaceObjects<'_>, mut zones: BTreeSet<String>) -> Re
                 zones.join(", ")
             ),
             hint: Some("leave `--single-site` out; `policy.accept` can accept the loss of a zone".to_owned()),
+            is_empty: false,
         });
     }
     Ok(zones)

@@ -8,7 +8,7 @@ use crate::kubernetes::deployers::{DeployerType, is_k3s_chart};
 use crate::kubernetes::tree::ObjectTree;
 
 /// One chart of a Flux HelmRelease, an Argo CD Application or a HelmChart of k3s.
-pub(super) struct UnrenderedRelease<'a> {
+pub(crate) struct UnrenderedRelease<'a> {
     /// The name of the chart, without its directory or registry.
     pub chart: &'a str,
     /// The namespace of its pods, if the object names one.
@@ -32,7 +32,7 @@ fn last_segment(path: Option<&str>) -> &str {
 
 impl<'a> UnrenderedRelease<'a> {
     /// It is empty for an object of any other kind.
-    pub(super) fn read_all(object: &'a Value) -> Vec<Self> {
+    pub(crate) fn read_all(object: &'a Value) -> Vec<Self> {
         let name = object.text("metadata.name");
         let spec = &object["spec"];
         match DeployerType::of(object) {

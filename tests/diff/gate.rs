@@ -283,3 +283,12 @@ fn the_slots_of_redis_cli_are_no_failover() {
         .prints("no node serves")
         .lacks("a failover made");
 }
+
+#[test]
+fn a_comment_does_not_quote_runbooks() {
+    let shell = rendered("");
+    diff(&shell, "restore: 10m", "restore: 11m", "--only docs --format markdown")
+        .exits(1)
+        .prints(".md`")
+        .lacks("<details>");
+}

@@ -9,6 +9,7 @@ mod gate;
 mod kubernetes;
 mod live;
 mod loaded_rules;
+mod manifests;
 mod migration;
 mod ready;
 mod redirects;

@@ -15,7 +15,7 @@ use crate::document::{Source, yaml};
 use crate::scan::coverage::{KUSTOMIZATION_NAMES, is_configuration_name, listed_paths};
 
 /// The largest file that is read: configuration is never that large, and a dump beside it often is.
-const MAX_FILE_BYTES: u64 = 16 << 20;
+pub(super) const MAX_FILE_BYTES: u64 = 16 << 20;
 
 /// The chart whose templates a file is one of: `CHART/templates/…` beside `CHART/Chart.yaml`.
 fn find_chart(file: &Path, known: &mut BTreeMap<PathBuf, bool>) -> Option<PathBuf> {

@@ -19,6 +19,7 @@ mod import_forecast;
 mod init;
 mod known_findings;
 mod live;
+mod manifests;
 mod overwrites;
 #[cfg_attr(not(feature = "rego"), path = "own_absent.rs")]
 mod own;
@@ -80,6 +81,7 @@ pub(crate) fn run(cli: &mut Cli, output: &mut Console) -> Result<ExitStatus, Fai
         Command::Rules(args) => rules::run(args, output),
         Command::Policy(args) => policy::run(args, output),
         Command::Render(args) => render::run(args, output),
+        Command::Diff(args) if args.manifests.paths.is_some() => manifests::run(args, output),
         Command::Diff(args) => diff::run(args, output),
         Command::Recover(args) => recover::run(args, output),
         Command::Explain(args) => explain::run(args, output),

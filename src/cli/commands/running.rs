@@ -6,6 +6,7 @@ use std::path::Path;
 use super::source_error::to_failure;
 use super::{built, live, rendering, wrong_input};
 use crate::blueprint::load::{self, Decoded, Input, Loaded};
+use crate::blueprint::units::Duration;
 use crate::cli::args::Blueprint;
 use crate::cli::args::build::BuildArgs;
 use crate::cli::args::running::RunningArgs;
@@ -148,10 +149,7 @@ pub(super) fn load_system(
 ) -> Result<(Loaded, Option<Imported>), Failure> {
     let mut overlays = inputs::read(&args.overlay)?;
     refuse_overwrite(written, overlays.iter().map(|it| (&*it.input.name, &*it.input.text)))?;
-    for (field, target) in [("rto", args.rto), ("rpo", args.rpo)] {
-        let text = target.map(|it| format!("apiVersion: hagen.dev/v1\nkind: Overlay\nobjectives: {{{field}: {it}}}\n"));
-        overlays.extend(text.map(|text| Decoded::new(format!("--{field}"), text.into_bytes(), None)));
-    }
+    overlays.extend(objective_overlays(args.rto, args.rpo));
     let environment = named.environment.as_deref();
     if !args.has_sources() {
         if args.build.is_enabled {
@@ -193,15 +191,35 @@ pub(super) fn load_system(
         return Err(Failure::new("the sources have no workload and no datastore")
             .hint("`hagen import` proposes a blueprint from the output of Patroni and Route 53"));
     }
-    let mut loaded = load_imported(&imported.text, &overlays, environment)?;
+    let loaded = load_repaired(&mut imported, &overlays, environment)?;
+    Ok((loaded, Some(imported)))
+}
+
+/// The overlays that `--rto` and `--rpo` stand for.
+pub(super) fn objective_overlays(rto: Option<Duration>, rpo: Option<Duration>) -> Vec<Decoded> {
+    let mut overlays = Vec::new();
+    for (field, target) in [("rto", rto), ("rpo", rpo)] {
+        let text = target.map(|it| format!("apiVersion: hagen.dev/v1\nkind: Overlay\nobjectives: {{{field}: {it}}}\n"));
+        overlays.extend(text.map(|text| Decoded::new(format!("--{field}"), text.into_bytes(), None)));
+    }
+    overlays
+}
+
+/// Loads an imported text, without the values that a blueprint refuses.
+pub(super) fn load_repaired(
+    imported: &mut Imported,
+    overlays: &[Decoded],
+    environment: Option<&str>,
+) -> Result<Loaded, Failure> {
+    let mut loaded = load_imported(&imported.text, overlays, environment)?;
     if loaded.blueprint.is_none() {
-        remove_refused_values(&mut imported)?;
-        loaded = load_imported(&imported.text, &overlays, environment)?;
+        remove_refused_values(imported)?;
+        loaded = load_imported(&imported.text, overlays, environment)?;
         // The user can act only on the errors, and on what the overlays say.
         let Loaded { document, problems, .. } = &mut loaded;
         problems.retain(|it| it.level == crate::diagnostics::Level::Error || document.span(&it.primary.place).file > 0);
     }
-    Ok((loaded, Some(imported)))
+    Ok(loaded)
 }
 
 fn load_imported(text: &str, overlays: &[Decoded], environment: Option<&str>) -> Result<Loaded, Failure> {

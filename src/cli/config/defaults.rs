@@ -3,8 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use super::CliConfig;
+use crate::cli::args::manifests::ManifestArgs;
 use crate::cli::args::recover::Recover;
 use crate::cli::args::{Check, Cli, Command, FindingsFormat, parse_check_format};
+use crate::cli::chart_settings::ChartSettings;
 use crate::cli::excluded::Excluded;
 use crate::cli::output::Console;
 use crate::cli::path_levels::{PathLevels, PathOverride};
@@ -40,8 +42,10 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
         } else {
             &mut args.from
         } = named;
-        let excluded = Excluded::new(Path::new("."), &args.exclude);
-        args.excluded = excluded.map_err(|why| Failure::new(format!("--exclude: {why}")).hint(Excluded::FORM))?;
+        args.excluded = parse_excluded(&args.exclude)?;
+    }
+    if let Command::Diff(args) = &mut cli.command {
+        args.manifests.excluded = parse_excluded(&args.manifests.exclude)?;
     }
     if let Some(file) = file {
         let format = if annotates {
@@ -60,9 +64,19 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
     {
         args.from.clone_from(&args.entries);
     }
+    if let Command::Diff(args) = &mut cli.command
+        && let Some(paths) = args.manifests.paths.as_mut().filter(|paths| paths.is_empty())
+    {
+        paths.clone_from(&args.manifests.entries);
+    }
     missing_argument(&cli.command).map_or(Ok(()), |(what, flag, field)| {
         Err(Failure::new(format!("no {what} was named")).hint(format!("pass {flag}, or add {field} to .hagen.yaml")))
     })
+}
+
+fn parse_excluded(patterns: &[String]) -> Result<Excluded, Failure> {
+    Excluded::new(Path::new("."), patterns)
+        .map_err(|why| Failure::new(format!("--exclude: {why}")).hint(Excluded::FORM))
 }
 
 /// The empty list of blueprint files of a command that only reports. The others could act without the user's overlays.
@@ -84,7 +98,12 @@ fn missing_argument(command: &Command) -> Option<(&'static str, &'static str, &'
     Some(match command {
         Command::Validate(args) if args.blueprint.files.is_empty() => BLUEPRINT,
         Command::Assess(args) if args.blueprint.files.is_empty() && !args.constants => SYSTEM,
-        Command::Diff(args) if args.blueprint.files.is_empty() => BLUEPRINT,
+        Command::Diff(args) if args.manifests.paths.as_ref().is_some_and(Vec::is_empty) => {
+            ("file", "`--files PATH…`", "`files: [PATH]`")
+        }
+        Command::Diff(args) if args.blueprint.files.is_empty() && args.manifests.paths.is_none() => {
+            (BLUEPRINT.0, "its <FILE> or `--files PATH…`", BLUEPRINT.2)
+        }
         Command::Graph(args) if args.blueprint.files.is_empty() => SYSTEM,
         Command::Recover(Recover::Plan(args)) if args.blueprint.files.is_empty() && !args.again => BLUEPRINT,
         Command::Render(args) if args.blueprint.files.is_empty() => BLUEPRINT,
@@ -149,6 +168,7 @@ impl CliConfig {
                     );
                 }
             }
+            Command::Diff(args) if args.manifests.paths.is_some() => self.fill_manifests(&mut args.manifests),
             Command::Diff(args) => {
                 self.fill_blueprint(&mut args.blueprint.files);
                 self.fill_path(&mut args.rendering.templates, settings.templates.as_ref());
@@ -161,6 +181,44 @@ impl CliConfig {
             Command::Check(args) => self.fill_check(args),
             _ => {}
         }
+    }
+
+    fn fill_manifests(&self, args: &mut ManifestArgs) {
+        let settings = &self.settings;
+        self.fill_paths(args.paths.get_or_insert_default(), &settings.files);
+        if args.exclude.is_empty() {
+            args.excluded = Excluded::new(&self.directory, &settings.exclude).unwrap_or_default();
+        }
+        if args.exclude_directories.is_none() {
+            args.exclude_directories.clone_from(&settings.exclude_directories);
+        }
+        if args.build {
+            self.fill_paths(&mut args.entries, &settings.entries);
+        }
+        args.charts = self.chart_settings();
+        args.require_coverage |= settings.require_coverage;
+        self.exclude_rendered(args);
+    }
+
+    /// `diff` of the blueprint rates the blueprint and its output, so `diff --files` reads them only if it names them.
+    fn exclude_rendered(&self, args: &mut ManifestArgs) {
+        let settings = &self.settings;
+        let outputs = settings.output.iter().chain(settings.outputs.values());
+        for written in outputs.chain(&settings.blueprint).chain(&settings.overlays) {
+            let path = paths::normalize(&self.resolve_path(written));
+            let mut named = args.paths.iter().flatten().chain(&args.entries);
+            if !named.any(|named| paths::normalize(named).starts_with(&path)) {
+                args.excluded.add_path(&path);
+            }
+        }
+    }
+
+    fn chart_settings(&self) -> Vec<ChartSettings> {
+        let mut charts = self.settings.charts.clone();
+        for chart in &mut charts {
+            chart.directory.clone_from(&self.directory);
+        }
+        charts
     }
 
     fn fill_check(&self, args: &mut Check) {
@@ -183,10 +241,7 @@ impl CliConfig {
         if args.build {
             self.fill_paths(&mut args.entries, &settings.entries);
         }
-        args.charts.clone_from(&settings.charts);
-        args.charts
-            .iter_mut()
-            .for_each(|chart| chart.directory.clone_from(&self.directory));
+        args.charts = self.chart_settings();
         args.require_coverage |= settings.require_coverage;
         args.path_levels = PathLevels {
             overrides: self.path_overrides(),

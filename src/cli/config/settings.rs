@@ -43,7 +43,7 @@ pub(crate) struct CliSettings {
     /// Templates to use instead of the built-in ones, as `--templates`.
     #[schemars(extend("examples" = ["templates"]))]
     pub templates: Option<String>,
-    /// The hand-written files and directories that `hagen check` reads, as `--files`.
+    /// The hand-written files and directories that `hagen check` and `hagen diff --files` read, as `--files`.
     #[schemars(extend("examples" = [["k8s"]]))]
     pub files: Vec<String>,
     /// The hand-written files to skip, as patterns in `.gitignore` syntax.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::{DiffReport, risk_label};
 use crate::assess::time::Millis;
 use crate::diff::regression::{Regression, RegressionKind};
+use crate::diff::{Difference, Risk, RiskRating};
 use crate::verdict::record::RecordedObjective;
 
 /// The results of the gates other than `--max-risk`. A gate that was not asked for is `None`.
@@ -99,13 +100,18 @@ fn describe_excess(report: &DiffReport<'_>) -> Option<String> {
     let worst = above
         .rev()
         .max_by_key(|difference| difference.rated_risk().filter(|risk| *risk > max))?;
-    let ratings = worst.changes.iter().rev().map(|change| &change.graded);
-    let ratings = ratings.filter(|rating| rating.risk > max && !rating.is_accepted());
-    let rating = ratings.max_by_key(|rating| (rating.is_rated(), rating.risk))?;
+    let rating = worst_rating(worst, max)?;
     Some(format!("`{}` ({}): {}", worst.subject, risk_label(worst), rating.why))
 }
 
-fn first_names(names: &BTreeSet<String>, count: usize) -> String {
+/// The rating that best explains why a difference is above this risk.
+pub(super) fn worst_rating(difference: &Difference, max: Risk) -> Option<&RiskRating> {
+    let ratings = difference.changes.iter().rev().map(|change| &change.graded);
+    let ratings = ratings.filter(|rating| rating.risk > max && !rating.is_accepted());
+    ratings.max_by_key(|rating| (rating.is_rated(), rating.risk))
+}
+
+pub(super) fn first_names(names: &BTreeSet<String>, count: usize) -> String {
     let shown = Vec::from_iter(names.iter().take(count).map(|name| format!("`{name}`"))).join(", ");
     if names.len() > count {
         format!("{shown} and {} more", names.len() - count)
@@ -114,7 +120,7 @@ fn first_names(names: &BTreeSet<String>, count: usize) -> String {
     }
 }
 
-fn format_target(objective: RecordedObjective, target: Option<f64>) -> String {
+pub(super) fn format_target(objective: RecordedObjective, target: Option<f64>) -> String {
     let target = target.unwrap_or_default();
     match objective {
         RecordedObjective::Latency => format!("{target} s"),

@@ -47,6 +47,23 @@ impl Paint {
     }
 }
 
+/// How the changes of a difference are written.
+#[derive(Clone, Copy)]
+pub(super) struct ChangeStyle {
+    pub unified: bool,
+    pub paint: Paint,
+    /// Whether to say who set a field. Hand-written manifests do not show that.
+    pub names_owners: bool,
+}
+
+impl ChangeStyle {
+    pub(super) const PLAIN: Self = Self {
+        unified: false,
+        paint: Paint(false),
+        names_owners: true,
+    };
+}
+
 /// Whether an object is taken over as it is. Every such object gets the same lines, which would hide the real changes.
 fn is_only_adopted(difference: &Difference) -> bool {
     let is_mark = |change: &Change| {
@@ -64,6 +81,11 @@ fn is_only_adopted(difference: &Difference) -> bool {
 /// For people, in colours on a terminal.
 pub fn human(report: &DiffReport<'_>, unified: bool, color: bool) -> String {
     let paint = Paint(color);
+    let style = ChangeStyle {
+        unified,
+        paint,
+        names_owners: true,
+    };
     let mut out = String::new();
     for (region, differences) in report.by_region() {
         let _ = writeln!(out, "{}", paint.styled(Style::new().bold(), &one_line(region)));
@@ -74,14 +96,7 @@ pub fn human(report: &DiffReport<'_>, unified: bool, color: bool) -> String {
             let _ = writeln!(out, "  {}  [{label}]", paint.by_marker('~', &title));
         }
         for difference in differences {
-            let marker = difference_marker(difference);
-            let _ = writeln!(
-                out,
-                "  {}{}  [{}]",
-                paint.by_marker(marker, &format!("{marker} {}", one_line(&difference.subject))),
-                moved_from_suffix(difference),
-                paint.by_risk(difference.risk(), &risk_label(difference))
-            );
+            write_title(difference, &risk_label(difference), paint, &mut out);
             let from = report
                 .locate_origin(difference)
                 .map(|(path, file, line)| format!(", from {path} ({file}:{line})"));
@@ -91,7 +106,7 @@ pub fn human(report: &DiffReport<'_>, unified: bool, color: bool) -> String {
                 one_line(&difference.artifact),
                 one_line(&from.unwrap_or_default())
             );
-            write_changes(difference, unified, paint, &mut out);
+            write_changes(difference, style, &mut out);
         }
         out.push('\n');
     }
@@ -117,8 +132,20 @@ pub fn human(report: &DiffReport<'_>, unified: bool, color: bool) -> String {
     out
 }
 
+pub(super) fn write_title(difference: &Difference, label: &str, paint: Paint, out: &mut String) {
+    let marker = difference_marker(difference);
+    let _ = writeln!(
+        out,
+        "  {}{}  [{}]",
+        paint.by_marker(marker, &format!("{marker} {}", one_line(&difference.subject))),
+        moved_from_suffix(difference),
+        paint.by_risk(difference.risk(), label)
+    );
+}
+
 /// A change, in a line or in several.
-fn write_change(change: &Change, unified: bool, paint: Paint, out: &mut String) {
+fn write_change(change: &Change, style: ChangeStyle, out: &mut String) {
+    let ChangeStyle { unified, paint, .. } = style;
     let whole = matches!(change.what, ChangeKind::Missing | ChangeKind::Left) && !unified;
     let nothing = change.before.is_none() && change.after.is_none();
     if change.at.is_empty() && (whole || nothing) {
@@ -126,6 +153,7 @@ fn write_change(change: &Change, unified: bool, paint: Paint, out: &mut String) 
     }
     let at = one_line(&change.at) + if change.at.is_empty() || nothing { "" } else { ": " };
     let owner = match (&change.what, &change.owner) {
+        _ if !style.names_owners => String::new(),
         (ChangeKind::Foreign(Some(name)), _) if GITOPS.contains(&name.as_str()) => {
             format!("  ({name} set this; if it syncs the rendered output, its next sync removes this)")
         }
@@ -255,10 +283,10 @@ fn elide_common_ends(before: &Value, after: &Value) -> (String, String) {
 }
 
 /// Writes the changes of a difference, grouped by rating with the highest risk first, and each group's reason.
-pub(super) fn write_changes(difference: &Difference, unified: bool, paint: Paint, out: &mut String) {
+pub(super) fn write_changes(difference: &Difference, style: ChangeStyle, out: &mut String) {
     for hunk in &difference.hunks {
         let _ = writeln!(out, "        {}", hunk.header);
-        write_text_diff(&hunk.before, &hunk.after, hunk.before.len(), paint, out);
+        write_text_diff(&hunk.before, &hunk.after, hunk.before.len(), style.paint, out);
     }
     let changes: Vec<&Change> = difference.changes.iter().collect();
     let mut groups = group_by_key(&changes, |change| {
@@ -269,19 +297,14 @@ pub(super) fn write_changes(difference: &Difference, unified: bool, paint: Paint
         let rating = &group[0].graded;
         let mut labels = Vec::new();
         if groups.len() > 1 {
-            labels.push(
-                if rating.is_rated() {
-                    rating.risk.name()
-                } else {
-                    "not rated"
-                }
-                .to_owned(),
-            );
+            labels.push(match rating.risk {
+                risk if rating.is_rated() => risk.name().to_owned(),
+                Risk::DataLoss => "not rated".to_owned(),
+                routine => format!("{}, assumed", routine.name()),
+            });
         }
         if difference.hunks.is_empty() {
-            group
-                .iter()
-                .for_each(|change| write_change(change, unified, paint, out));
+            group.iter().for_each(|change| write_change(change, style, out));
         } else {
             // The hunks show the values, but not which setting a reason is about.
             let settings: Vec<&str> = group
@@ -297,7 +320,9 @@ pub(super) fn write_changes(difference: &Difference, unified: bool, paint: Paint
             format!("  [{}]", labels.join(": "))
         };
         let _ = writeln!(out, "      = {}{suffix}", one_line(&rating.why));
-        if let Some(how) = &rating.how {
+        // A routine change needs no instructions, and an update by a bot has many such changes.
+        let is_routine = !rating.is_rated() && rating.risk < Risk::DataLoss;
+        if let Some(how) = rating.how.as_ref().filter(|_| !is_routine) {
             let _ = writeln!(out, "      = how: {}", one_line(how));
         }
     }

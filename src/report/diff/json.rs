@@ -6,18 +6,19 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{DiffReport, GateResults};
+use crate::diff::handwritten::sides::UncomparedFile;
 use crate::diff::regression::Regression;
-use crate::diff::{Change, ChangeKind, Difference, TimeChange};
+use crate::diff::{Change, ChangeKind, Comparison, Difference, TimeChange};
 use crate::report::place;
 
 /// The output of `hagen diff --format json`.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Report")]
-struct DiffJson<'a> {
+pub(super) struct DiffJson<'a> {
     /// The name of this format. An incompatible format gets another name.
     schema: &'static str,
     /// The differences, by region, file and object.
-    differences: Vec<DifferenceJson<'a>>,
+    pub differences: Vec<DifferenceJson<'a>>,
     /// The number of objects and files that are deployed as rendered.
     same: usize,
     /// The highest risk of all differences; null where there is none.
@@ -28,7 +29,7 @@ struct DiffJson<'a> {
     #[serde(rename = "unread")]
     source_errors: &'a [String],
     /// Messages about what the sources do not show.
-    unknown: &'a [String],
+    pub unknown: &'a [String],
     /// Messages about objects that hagen does not own yet. The first apply takes them over.
     adopted: &'a [String],
     /// Messages about changes that exceed the change budget.
@@ -39,19 +40,25 @@ struct DiffJson<'a> {
     recovery_times: &'a [TimeChange],
     /// The objectives that the change breaks, loosens or removes. Null without `--fail-on-regression`.
     regressions: Option<&'a [Regression]>,
+    /// With `--files`: the changed files whose effect was not, or not fully, compared.
+    #[serde(rename = "notCompared", skip_serializing_if = "Option::is_none")]
+    pub not_compared: Option<&'a [UncomparedFile]>,
 }
 
 /// An object, a rule or a file that is not deployed as rendered.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "One")]
-struct DifferenceJson<'a> {
-    /// The region; null for what is global.
+pub(super) struct DifferenceJson<'a> {
+    /// The region; null for what is global. With `--files`: the environment, if the files describe several.
     region: Option<&'a str>,
-    /// The rendered file; or the source that shows the item, if it is no longer rendered.
-    artifact: &'a str,
+    /// The rendered file; or the source that shows the item, if it is no longer rendered. With `--files`: the manifest.
+    pub artifact: &'a str,
+    /// With `--files`: the line of the most dangerous change in `artifact`. A removal has its line in the old revision.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub line: Option<usize>,
     /// The item, such as `Deployment shop/api`.
     subject: &'a str,
-    /// `missing` (to be added), `changed` or `left` (no longer rendered).
+    /// `missing` (to be added), `changed` or `left` (no longer rendered, or removed from the manifests).
     what: &'static str,
     /// The highest risk of its changes.
     risk: &'static str,
@@ -82,7 +89,8 @@ struct ChangeJson<'a> {
     /// The risk of the change: none, metadata, reload, rolling-restart, dns-visible, brief-outage, failover, outage, recreate,
     /// data-loss.
     risk: &'static str,
-    /// False if no rule knows the change. Its risk is then data-loss, the highest.
+    /// False if no rule knows the change. Its risk is then data-loss, the highest. With `--files`, it is reload
+    /// unless the change may affect data.
     rated: bool,
     /// Whether `--accept-unrated` exempts it from `--max-risk`.
     accepted: bool,
@@ -123,41 +131,55 @@ pub fn json(diff: &DiffReport<'_>) -> String {
 }
 
 pub(crate) fn gated_json(diff: &DiffReport<'_>, gates: GateResults<'_>) -> String {
-    let comparison = diff.comparison;
-    let report = DiffJson {
-        schema: "hagen.dev/diff/v1",
-        differences: comparison
-            .differences
-            .iter()
-            .map(|difference| difference_json(diff, difference))
-            .collect(),
-        same: comparison.same,
-        risk: comparison.risk().map(crate::diff::Risk::name),
-        rated: comparison.differences.iter().all(Difference::is_rated),
-        source_errors: diff.unread,
-        unknown: &comparison.unknown,
-        adopted: &comparison.adopted,
-        over_budget: &comparison.over_budget,
-        notes: &comparison.notes,
-        recovery_times: &comparison.times,
-        regressions: gates.regressions,
-    };
-    place::sanitize_json(&serde_json::to_string_pretty(&report).unwrap_or_default()) + "\n"
+    let mut report = DiffJson::new(diff.comparison, diff.unread, gates.regressions);
+    for (json, difference) in report.differences.iter_mut().zip(&diff.comparison.differences) {
+        json.from = diff
+            .locate_origin(difference)
+            .map(|(path, file, line)| OriginJson { path, file, line });
+    }
+    report.to_text()
 }
 
-fn difference_json<'a>(diff: &DiffReport<'a>, difference: &'a Difference) -> DifferenceJson<'a> {
+impl<'a> DiffJson<'a> {
+    pub(super) fn new(
+        comparison: &'a Comparison,
+        source_errors: &'a [String],
+        regressions: Option<&'a [Regression]>,
+    ) -> Self {
+        Self {
+            schema: "hagen.dev/diff/v1",
+            differences: comparison.differences.iter().map(difference_json).collect(),
+            same: comparison.same,
+            risk: comparison.risk().map(crate::diff::Risk::name),
+            rated: comparison.differences.iter().all(Difference::is_rated),
+            source_errors,
+            unknown: &comparison.unknown,
+            adopted: &comparison.adopted,
+            over_budget: &comparison.over_budget,
+            notes: &comparison.notes,
+            recovery_times: &comparison.times,
+            regressions,
+            not_compared: None,
+        }
+    }
+
+    pub(super) fn to_text(&self) -> String {
+        place::sanitize_json(&serde_json::to_string_pretty(self).unwrap_or_default()) + "\n"
+    }
+}
+
+fn difference_json(difference: &Difference) -> DifferenceJson<'_> {
     DifferenceJson {
         region: difference.region.as_deref(),
         artifact: &difference.artifact,
+        line: None,
         subject: &difference.subject,
         what: difference.what.name(),
         risk: difference.risk().name(),
         rated: difference.is_rated(),
         changes: difference.changes.iter().map(change_json).collect(),
         moved_from: difference.moved_from.as_deref(),
-        from: diff
-            .locate_origin(difference)
-            .map(|(path, file, line)| OriginJson { path, file, line }),
+        from: None,
     }
 }
 

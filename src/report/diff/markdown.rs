@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::edits::{ValueEdit, all_edits, without_repeats};
-use super::human::{Paint, write_changes};
+use super::human::{ChangeStyle, write_changes};
 use super::{DiffReport, GateResults, difference_marker, group_by_key, risk_label, times};
 use crate::diff::{ChangeKind, Difference, Risk, TimeChange};
 use crate::report::fit::{self, LIMIT};
@@ -14,7 +14,7 @@ const MAX_TIME_ROWS: usize = 10;
 /// The lines of values in the details of a change that needs at most a restart.
 const MAX_ROUTINE_LINES: usize = 20;
 /// The objects or files that a row or a block names before it counts the others.
-const NAMED: usize = 3;
+pub(super) const NAMED: usize = 3;
 
 /// For a pull request, in a size that GitHub takes.
 pub fn markdown(report: &DiffReport<'_>) -> String {
@@ -29,26 +29,12 @@ pub fn markdown_within(report: &DiffReport<'_>, limit: usize) -> String {
 pub(crate) fn gated_markdown(report: &DiffReport<'_>, gates: GateResults<'_>, limit: usize) -> String {
     let mut out = "### hagen diff: ".to_owned();
     if let Some(headline) = gates.headline(report) {
-        let words = Vec::from_iter(headline.split_inclusive(' ').map(str::to_owned));
-        out += &escape_text(&fit::take_fitting(&words, limit / 5, |_| "…".to_owned()));
+        out += &fit_words(&headline, limit / 5);
         out += "\n\n";
     }
     out += &(report.summary_line() + "\n");
-    let regressions = Vec::from_iter(
-        gates
-            .describe_regressions()
-            .map(|text| format!("\n- {}\n", escape_text(&text))),
-    );
-    out += &fit::take_fitting(&regressions, limit / 10, |at| {
-        format!("\n- and {} more\n", regressions.len() - at)
-    });
-    let notes: Vec<String> = report
-        .notes()
-        .map(|note| format!("\n> {}\n", escape_text(note)))
-        .collect();
-    out += &fit::take_fitting(&notes, limit / 4, |at| {
-        format!("\n> More notes are in the log ({}).\n", notes.len() - at)
-    });
+    out += &fit_bullets(gates.describe_regressions(), limit / 10);
+    out += &fit_notes(report.notes(), limit / 4);
     out += &recovery_times(&report.comparison.times, limit / 5);
     let mut all: Vec<&Difference> = report.comparison.differences.iter().collect();
     if all.is_empty() {
@@ -59,7 +45,7 @@ pub(crate) fn gated_markdown(report: &DiffReport<'_>, gates: GateResults<'_>, li
         .copied()
         .map(ChangeLayer::of)
         .min()
-        .unwrap_or(ChangeLayer::System);
+        .map_or(ChangeLayer::System, |layer| layer.min(ChangeLayer::Alerts));
     all.sort_by_key(|difference| Reverse((difference.risk(), difference.rated_risk())));
     let groups = group_by_key(&all, |difference| GroupingKey::new(difference, nearest));
     out += &render_table(
@@ -67,8 +53,27 @@ pub(crate) fn gated_markdown(report: &DiffReport<'_>, gates: GateResults<'_>, li
         &groups,
         limit.saturating_sub(out.len() + omitted_note(all.len()).len()),
     );
-    out += &render_details(&groups, nearest, limit.saturating_sub(out.len()));
+    let detailed = Vec::from_iter(groups.iter().filter(|group| ChangeLayer::of(group[0]) == nearest));
+    out += &fit_blocks(&detailed, limit.saturating_sub(out.len()), details_block);
     out
+}
+
+/// The first words of a sentence, escaped.
+pub(super) fn fit_words(sentence: &str, room: usize) -> String {
+    let words = Vec::from_iter(sentence.split_inclusive(' ').map(str::to_owned));
+    escape_text(&fit::take_fitting(&words, room, |_| "…".to_owned()))
+}
+
+pub(super) fn fit_bullets(sentences: impl Iterator<Item = String>, room: usize) -> String {
+    let items = Vec::from_iter(sentences.map(|text| format!("\n- {}\n", escape_text(&text))));
+    fit::take_fitting(&items, room, |at| format!("\n- and {} more\n", items.len() - at))
+}
+
+pub(super) fn fit_notes<'a>(notes: impl Iterator<Item = &'a String>, room: usize) -> String {
+    let notes = Vec::from_iter(notes.map(|note| format!("\n> {}\n", escape_text(note))));
+    fit::take_fitting(&notes, room, |at| {
+        format!("\n> More notes are in the log ({}).\n", notes.len() - at)
+    })
 }
 
 /// The recovery times that change, as far as they fit.
@@ -171,22 +176,19 @@ fn render_table(report: &DiffReport<'_>, groups: &[Vec<&Difference>], room: usiz
 }
 
 /// The values behind a click; equal ones once. Long blocks are cut before any block is left out.
-fn render_details(groups: &[Vec<&Difference>], nearest: ChangeLayer, room: usize) -> String {
+pub(super) fn fit_blocks<T>(groups: &[&Vec<T>], room: usize, block: impl Fn(&[T], usize) -> String) -> String {
     /// A block that is cut keeps at least so much, to be worth its click.
     const LEAST: usize = 1200;
-    let groups = Vec::from_iter(groups.iter().filter(|group| ChangeLayer::of(group[0]) == nearest));
-    let sizes = groups
-        .iter()
-        .map(|group| details_block(group, usize::MAX).len())
-        .collect();
+    let sizes = groups.iter().map(|group| block(group, usize::MAX).len()).collect();
     let share = fit::max_part_size(sizes, room).max(LEAST);
-    let blocks: Vec<String> = groups.iter().map(|group| details_block(group, share)).collect();
+    let blocks: Vec<String> = groups.iter().map(|group| block(group, share)).collect();
     fit::take_fitting(&blocks, room, |at| {
         omitted_note(groups[at..].iter().map(|group| group.len()).sum())
     })
 }
 
-/// Alerts follow from the system, and pages from both. Only the first layer that changes has details.
+/// Alerts follow from the system, and pages from both. Only the first layer that changes has details, and
+/// pages never have any: the text of a runbook would bury the change behind it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum ChangeLayer {
     System,
@@ -211,7 +213,7 @@ impl ChangeLayer {
 
 /// Differences with the same key follow from the same edits, and have the same effect.
 #[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
-struct GroupingKey<'a> {
+pub(super) struct GroupingKey<'a> {
     marker: char,
     risk: String,
     reasons: BTreeSet<(&'a str, Option<&'a str>)>,
@@ -220,14 +222,22 @@ struct GroupingKey<'a> {
 
 impl<'a> GroupingKey<'a> {
     fn new(difference: &'a Difference, nearest: ChangeLayer) -> Self {
-        let key = Self {
+        if ChangeLayer::of(difference) > nearest {
+            Self::of_risk(difference)
+        } else {
+            Self::of_edits(difference)
+        }
+    }
+
+    fn of_risk(difference: &Difference) -> Self {
+        Self {
             marker: difference_marker(difference),
             risk: risk_label(difference),
             ..Self::default()
-        };
-        if ChangeLayer::of(difference) > nearest {
-            return key;
         }
+    }
+
+    pub(super) fn of_edits(difference: &'a Difference) -> Self {
         let reasons = difference
             .changes
             .iter()
@@ -235,7 +245,7 @@ impl<'a> GroupingKey<'a> {
         Self {
             reasons: reasons.collect(),
             edits: all_edits(difference),
-            ..key
+            ..Self::of_risk(difference)
         }
     }
 }
@@ -245,10 +255,10 @@ fn omitted_note(count: usize) -> String {
 }
 
 /// The lines that people read of a difference.
-fn body_lines(difference: &Difference) -> Vec<String> {
+fn body_lines(difference: &Difference, style: ChangeStyle) -> Vec<String> {
     let mut body = String::new();
     let (short, repeats) = without_repeats(difference);
-    write_changes(&short, false, Paint(false), &mut body);
+    write_changes(&short, style, &mut body);
     if repeats > 0 {
         body += &format!("= further places with the same change: {repeats}\n");
     }
@@ -260,17 +270,18 @@ fn body_lines(difference: &Difference) -> Vec<String> {
 
 /// One collapsible block for a group of equal differences.
 fn details_block(group: &[&Difference], room: usize) -> String {
-    const END: &str = "```\n\n</details>\n";
     let named = list_subjects(group, NAMED, |name| format!("<code>{}</code>", escape_html(name)));
-    let lines = body_lines(group[0]);
-    let mut place = region_list(group);
-    if group[1..].iter().any(|other| body_lines(other) != lines) {
-        place += " (shown for the first)";
-    }
-    let start = format!(
-        "\n<details><summary>{named} in {}</summary>\n\n```text\n",
-        escape_html(&place)
-    );
+    let title = format!("{named} in {}", escape_html(&region_list(group)));
+    titled_block(&title, group, ChangeStyle::PLAIN, room)
+}
+
+/// `title` is HTML.
+pub(super) fn titled_block(title: &str, group: &[&Difference], style: ChangeStyle, room: usize) -> String {
+    const END: &str = "```\n\n</details>\n";
+    let lines = body_lines(group[0], style);
+    let is_uniform = group[1..].iter().all(|other| body_lines(other, style) == lines);
+    let remark = if is_uniform { "" } else { " (shown for the first)" };
+    let start = format!("\n<details><summary>{title}{remark}</summary>\n\n```text\n");
     // The reasons come last, but values are cut before them.
     let values = lines
         .iter()

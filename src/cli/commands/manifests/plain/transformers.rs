@@ -1,0 +1,196 @@
+//! Applies the fields of a Kustomization that set namespaces, names, labels, replicas and images.
+
+use std::collections::BTreeSet;
+
+use super::model::{IncludedObject, ManifestId};
+use crate::build::nodes::{field_mut, given_text, is_true, items_mut, text_node};
+use crate::document::{Node, NodeKind};
+use crate::knowledge::image::ImageName;
+use crate::kubernetes::kinds::{is_cluster_scoped, template_path};
+use crate::kubernetes::tree::ObjectTree;
+
+/// The references that follow a renamed object and that ratings depend on: the field, and the kind that it names.
+const REFERENCES: [(&str, &str); 4] = [
+    ("claimName", "PersistentVolumeClaim"),
+    ("serviceName", "Service"),
+    ("storageClassName", "StorageClass"),
+    ("volumeName", "PersistentVolume"),
+];
+
+/// Sets the namespace, the names, the labels and the annotations.
+pub(super) fn set_metadata(objects: &mut [IncludedObject], fields: &Node) {
+    rename(objects, fields);
+    for object in objects {
+        set_namespace(object, fields.child("namespace"));
+        for entry in fields.child("labels").items() {
+            let pairs = entry.child("pairs");
+            add_pairs(object, "metadata.labels", pairs);
+            if is_true(entry, "includeSelectors") {
+                add_to_selector(object, pairs);
+            }
+            if is_true(entry, "includeSelectors") || is_true(entry, "includeTemplates") {
+                add_to_templates(object, "labels", pairs);
+            }
+        }
+        if let Some(pairs) = fields.get("commonLabels") {
+            add_pairs(object, "metadata.labels", pairs);
+            add_to_selector(object, pairs);
+            add_to_templates(object, "labels", pairs);
+        }
+        if let Some(pairs) = fields.get("commonAnnotations") {
+            add_pairs(object, "metadata.annotations", pairs);
+            add_to_templates(object, "annotations", pairs);
+        }
+    }
+}
+
+/// Kustomize also renames a Namespace.
+pub(super) fn set_namespace(object: &mut IncludedObject, namespace: &Node) {
+    let Some(name) = given_text(namespace, "") else { return };
+    let path = match object.node.text("kind") {
+        "Namespace" => "metadata.name",
+        kind if is_cluster_scoped(kind) => return,
+        _ => "metadata.namespace",
+    };
+    if object.node.text(path) != name {
+        object.former_ids.push(ManifestId::of(&*object.node));
+        *path_mut(object.edit(), path) = namespace.clone();
+    }
+}
+
+fn rename(objects: &mut [IncludedObject], fields: &Node) {
+    let Some(affix) = fields.get("namePrefix").or(fields.get("nameSuffix")) else {
+        return;
+    };
+    let extend = |name: &mut Node| {
+        let parts = [fields.text("namePrefix"), name.text(""), fields.text("nameSuffix")];
+        *name = text_node(&parts.concat(), affix.span);
+    };
+    let ids = objects.iter().map(|object| ManifestId::of(&*object.node));
+    let known: BTreeSet<(String, String)> = ids.map(|id| (id.kind, id.name)).collect();
+
+    for object in objects {
+        if matches!(
+            object.node.text("kind"),
+            "Namespace" | "CustomResourceDefinition" | "APIService"
+        ) {
+            continue;
+        }
+        object.former_ids.push(ManifestId::of(&*object.node));
+        extend(path_mut(object.edit(), "metadata.name"));
+        visit_fields(object.edit(), &|key, value| {
+            let kind = REFERENCES.iter().find(|(field, _)| *field == key);
+            if kind.is_some_and(|(_, kind)| known.contains(&((*kind).to_owned(), value.text("").to_owned()))) {
+                extend(value);
+            }
+        });
+    }
+}
+
+pub(super) fn add_pairs(object: &mut IncludedObject, path: &str, pairs: &Node) {
+    for (key, value) in pairs.entries() {
+        *field_mut(path_mut(object.edit(), path), key) = value.clone();
+    }
+}
+
+fn add_to_selector(object: &mut IncludedObject, pairs: &Node) {
+    let (path, is_created) = match object.node.text("kind") {
+        "Service" | "ReplicationController" => ("spec.selector", true),
+        "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" => ("spec.selector.matchLabels", true),
+        "Job" | "PodDisruptionBudget" => ("spec.selector.matchLabels", false),
+        "NetworkPolicy" => ("spec.podSelector.matchLabels", false),
+        _ => return,
+    };
+    if is_created || object.node.at(path).is_set() {
+        add_pairs(object, path, pairs);
+    }
+}
+
+fn add_to_templates(object: &mut IncludedObject, field: &str, pairs: &Node) {
+    let kind = object.node.text("kind");
+    if !matches!(
+        kind,
+        "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" | "Job" | "CronJob"
+    ) {
+        return;
+    }
+    let path = format!("{}.metadata.{field}", template_path(kind));
+    add_pairs(object, &path, pairs);
+
+    if field == "labels" && object.node.at("spec.volumeClaimTemplates").is_list() {
+        for template in items_mut(field_mut(object.edit(), "spec"), "volumeClaimTemplates") {
+            for (key, value) in pairs.entries() {
+                *field_mut(path_mut(template, "metadata.labels"), key) = value.clone();
+            }
+        }
+    }
+}
+
+pub(super) fn set_replicas(object: &mut IncludedObject, entries: &[Node]) {
+    if !matches!(
+        object.node.text("kind"),
+        "Deployment" | "StatefulSet" | "ReplicaSet" | "ReplicationController"
+    ) {
+        return;
+    }
+    for entry in entries {
+        let name = entry.text("name");
+        if object.node.text("metadata.name") == name || object.former_ids.iter().any(|id| id.name == name) {
+            *path_mut(object.edit(), "spec.replicas") = entry.child("count").clone();
+        }
+    }
+}
+
+pub(super) fn set_images(object: &mut IncludedObject, entries: &[Node]) {
+    if entries.is_empty() {
+        return;
+    }
+    visit_fields(object.edit(), &|key, value| {
+        if matches!(key, "containers" | "initContainers")
+            && let NodeKind::List(containers) = &mut value.kind
+        {
+            for container in containers {
+                entries.iter().for_each(|entry| set_image(container, entry));
+            }
+        }
+    });
+}
+
+fn set_image(container: &mut Node, entry: &Node) {
+    let written = container.text("image");
+    let repository = ImageName::parse(written).repository;
+    if written.is_empty() || ![repository, written].contains(&entry.text("name")) {
+        return;
+    }
+
+    let version = match (given_text(entry, "newTag"), given_text(entry, "digest")) {
+        (Some(tag), Some(digest)) => format!(":{tag}@{digest}"),
+        (Some(tag), None) => format!(":{tag}"),
+        (None, Some(digest)) => format!("@{digest}"),
+        (None, None) => format!("{}{}", &written[repository.len()..], entry.text("tagSuffix")),
+    };
+    let image = format!("{}{version}", given_text(entry, "newName").unwrap_or(repository));
+    *field_mut(container, "image") = text_node(&image, entry.get("newTag").unwrap_or(entry).span);
+}
+
+fn path_mut<'a>(node: &'a mut Node, path: &str) -> &'a mut Node {
+    path.split('.').fold(node, field_mut)
+}
+
+/// Visits the fields at any depth.
+fn visit_fields(node: &mut Node, visit: &impl Fn(&str, &mut Node)) {
+    match &mut node.kind {
+        NodeKind::Scalar(_) => {}
+        NodeKind::List(items) => {
+            for item in items {
+                visit_fields(item, visit);
+            }
+        }
+        NodeKind::Map(entries) => {
+            for entry in entries {
+                visit(&entry.key, &mut entry.value);
+                visit_fields(&mut entry.value, visit);
+            }
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! The values of charts that are not rendered.
+
+use super::{committed, gate, remove, report};
+
+const FILE: &str = "k8s/release.yaml";
+const KEPT: &str = "replicas: 1\npersistence:\n  enabled: true\n";
+const TEMPLATE: &str = "statefulset: {volumeClaimTemplates: [{name: data, size: 1Gi, globalMounts: [{path: /a}]}]}";
+const POSTGRES: &str = "persistence: {size: 1Gi}, db: {image: {repository: postgres, tag: '16.1'}}";
+const APPLICATION: &str = "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: shop}\nspec:\n";
+
+fn release(chart: &str, fields: &str) -> String {
+    format!(
+        "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {{name: shop, namespace: shop}}\n\
+         spec:\n  chart: {{spec: {{chart: {chart}}}}}\n  {fields}\n"
+    )
+}
+
+/// Replaces a text in the values of a release, and checks the exit code and a part of the output.
+#[track_caller]
+fn check_edit(chart: &str, values: &str, [from, to]: [&str; 2], code: i32, expected: &str) {
+    let with_values = |values: &str| release(chart, &format!("values: {{{values}}}"));
+    let shell = committed(&[(FILE, &with_values(values))]);
+    shell.write(FILE, &with_values(&values.replace(from, to)));
+    gate(&shell, "").exits(code).prints(expected);
+}
+
+#[test]
+fn a_change_that_endangers_data_stops() {
+    let volume = "persistence: {size: 2Gi}";
+    for (values, from, to, expected) in [
+        (TEMPLATE, "1Gi", "2Gi", "claim templates"),
+        (TEMPLATE, TEMPLATE, "", "claim templates"),
+        (volume, "2Gi", "1Gi", "shrink"),
+        (volume, "2Gi", "2Gi, storageClass: fast", "storage class"),
+        (volume, "2Gi", "2Gi, accessMode: ReadWriteMany", "access modes"),
+        (volume, "2Gi", "2Gi, existingClaim: other", "its own PVC"),
+        (volume, "2Gi", "2Gi, type: emptyDir", "no longer ask"),
+        (volume, "}", "}, fullnameOverride: store", "other names"),
+        ("data: {existingClaim: one}", "one", "two", "no longer mount"),
+        ("postgresql: {enabled: true}", "true", "false", "database"),
+        ("backup: {enabled: true}", "true", "false", "backup is turned off"),
+        ("env: [{name: DB_HOST, value: one}]", "one", "two", "another datastore"),
+        ("externalDatabase: {host: one}", "one", "two", "another datastore"),
+        (
+            "version: {postgresql: 16}, storage: {size: 1Gi}",
+            "16",
+            "17",
+            "PostgreSQL",
+        ),
+        ("cluster: {instances: 3}", "3", "1", "last standby"),
+        (
+            "mysql: {architecture: replication}",
+            "replication",
+            "standalone",
+            "last standby",
+        ),
+        ("backups: {retentionPolicy: 30d}", "30", "2", "shorter time"),
+        ("backup: {schedule: '@daily'}", "daily", "monthly", "half as often"),
+        (POSTGRES, "16.1", "17.0", "PostgreSQL"),
+    ] {
+        check_edit("app", values, [from, to], 1, expected);
+    }
+}
+
+#[test]
+fn a_database_chart_has_a_volume_by_default() {
+    let values = "image: {tag: 16.1.0}";
+    check_edit("postgresql", values, ["16", "17"], 1, "PostgreSQL");
+    check_edit(
+        "postgresql",
+        "primary: {persistence: {size: 8Gi}}",
+        ["8", "20"],
+        1,
+        "claim templates",
+    );
+    let turned_off = "primary: {persistence: {enabled: false}}";
+    check_edit("postgresql", values, [values, turned_off], 1, "turned off");
+    check_edit("postgresql", &format!("{values}, {turned_off}"), ["16", "17"], 0, "tag");
+}
+
+#[test]
+fn other_changes_pass() {
+    for (values, from, to) in [
+        (TEMPLATE, "/a", "/b"),
+        (POSTGRES, "16.1", "16.2"),
+        (POSTGRES, "1Gi", "2Gi"),
+        (&POSTGRES.replace("db", "initContainer"), "16", "17"),
+        (&POSTGRES.replace("postgres", "shop"), "16", "17"),
+        ("a: 1", "a: 1", "persistence: {size: 1Gi, storageClass: fast}"),
+        ("a: 1", "a: 1", "fullnameOverride: store"),
+        ("one: {persistence: {size: 1Gi}}", "one", "primary"),
+        ("persistence: {one: {existingClaim: data}}", "one", "two"),
+        ("persistence: {one: {type: emptyDir, size: 1Gi}}", "one", "two"),
+        ("persistence: {enabled: false, storageClass: one}", "one", "two"),
+        ("env: {DB_HOST: one}", "one", "one.shop.svc"),
+    ] {
+        check_edit("app", values, [from, to], 0, "only its values");
+    }
+}
+
+#[test]
+fn only_a_release_with_data_must_keep_its_name_and_stay() {
+    for (chart, code) in [("postgresql", 1), ("app", 0)] {
+        let shell = committed(&[(FILE, &release(chart, ""))]);
+        shell.write(FILE, &release(chart, "releaseName: store"));
+        gate(&shell, "").exits(code);
+        remove(&shell, FILE);
+        gate(&shell, "").exits(code);
+    }
+}
+
+#[test]
+fn a_values_file_is_read_whatever_installs_the_chart() {
+    let flux = release("app", "valuesFrom: [{kind: ConfigMap, name: shop}]");
+    let generator = "resources: [release.yaml]\nconfigMapGenerator: [{name: shop, files: [values.yaml]}]\n";
+    let argo = format!("{APPLICATION}  sources: [{{chart: app, helm: {{valueFiles: [$git/k8s/values.yaml]}}}}]\n");
+    let inflated = "helmCharts: [{name: app, valuesFile: values.yaml}]\n";
+    for mut files in [
+        vec![(FILE, flux.as_str()), ("k8s/kustomization.yaml", generator)],
+        vec![(FILE, argo.as_str())],
+        vec![("k8s/kustomization.yaml", inflated)],
+        vec![("k8s/Chart.yaml", "apiVersion: v2\nname: app\nversion: 1.0.0\n")],
+    ] {
+        files.push(("k8s/values.yaml", KEPT));
+        let shell = committed(&files);
+        shell.write("k8s/values.yaml", &KEPT.replace("true", "false"));
+        gate(&shell, "").exits(1).prints("k8s/values.yaml:3");
+        assert_eq!(report(&shell, "")["notCompared"][0]["file"], "k8s/values.yaml");
+
+        shell.write("k8s/values.yaml", "persistence: [");
+        gate(&shell, "").exits(2);
+    }
+}
+
+#[test]
+fn values_in_a_text_keep_their_lines_and_may_move() {
+    let application = |helm: &str| format!("{APPLICATION}  source:\n    chart: app\n    helm:\n      {helm}\n");
+    let text = application("values: |\n        persistence:\n          enabled: true");
+    let shell = committed(&[(FILE, &text)]);
+    shell.write(FILE, &text.replace("true", "false"));
+    gate(&shell, "").exits(1).prints("k8s/release.yaml:10");
+
+    for moved in [
+        "valuesObject: {persistence: {enabled: true}}",
+        "parameters: [{name: persistence.enabled, value: 'true'}]",
+    ] {
+        shell.write(FILE, &application(moved));
+        assert_eq!(report(&shell, "")["differences"], serde_json::json!([]));
+    }
+}
+
+#[test]
+fn passwords_in_values_are_hidden() {
+    let values = "values: {auth: {password: hunter1}, env: [{name: DB_PASSWORD, value: hunter1}]}";
+    let shell = committed(&[(FILE, &release("app", values))]);
+    shell.write(FILE, &release("app", &values.replace('1', "2")));
+    let shown = report(&shell, "").to_string();
+    assert!(
+        shown.contains("values.auth.password") && !shown.contains("hunter"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn a_new_chart_version_in_an_oci_repository_is_not_compared() {
+    let source = "apiVersion: source.toolkit.fluxcd.io/v1\nkind: OCIRepository\n\
+                  metadata: {name: app, namespace: shop}\nspec: {ref: {tag: 1.0.0}}\n";
+    let reference = "chartRef: {kind: OCIRepository, name: app}";
+    let release = release("app", "").replace("chart: {spec: {chart: app}}", reference);
+    let shell = committed(&[(FILE, &release), ("k8s/source.yaml", source)]);
+    shell.write("k8s/source.yaml", &source.replace("1.0.0", "2.0.0"));
+    gate(&shell, "").exits(0).prints("not compared: k8s/source.yaml");
+}
+
+#[test]
+fn a_release_with_a_backup_schedule_must_stay() {
+    let shell = committed(&[(
+        FILE,
+        &release("velero", "values: {schedules: {all: {schedule: '@daily'}}}"),
+    )]);
+    remove(&shell, FILE);
+    gate(&shell, "").exits(1).prints("no longer taken");
+}

@@ -1,0 +1,123 @@
+//! What stops and what passes. `hazards.yaml` has the cases.
+
+use serde_json::Value;
+
+use super::{committed, gate, remove, report};
+
+const PASSING_RISKS: [&str; 4] = ["none", "metadata", "reload", "rolling-restart"];
+
+fn edited(text: &str, edits: &Value) -> String {
+    let mut text = text.to_owned();
+    for edit in edits.as_array().into_iter().flatten() {
+        let (old, new) = edit.as_str().unwrap().split_once(" => ").unwrap();
+        text = text.replace(old, new);
+    }
+    text
+}
+
+/// The path and the text of each named object.
+fn files_of<'a>(objects: &'a Value, names: &Value) -> Vec<(String, &'a str)> {
+    let mut files = Vec::new();
+    for name in names.as_str().unwrap_or_default().split_whitespace() {
+        let mut all = objects.as_object().unwrap().iter();
+        let (path, text) = all
+            .find(|(path, _)| path.trim_start_matches("app/") == name)
+            .expect(name);
+        files.push((format!("k8s/{path}.yaml"), text.as_str().unwrap()));
+    }
+    files
+}
+
+/// Returns the report if it is wrong.
+fn find_fault(objects: &Value, case: &Value) -> Option<String> {
+    let files = files_of(objects, &case["with"]).into_iter();
+    let files = Vec::from_iter(files.map(|(path, text)| (path, edited(text, &case["given"]))));
+    let shell = committed(&Vec::from_iter(
+        files.iter().map(|(path, text)| (path.as_str(), text.as_str())),
+    ));
+    for (path, text) in &files {
+        shell.write(path, &edited(text, &case["edit"]));
+    }
+    for (path, _) in files_of(objects, &case["remove"]) {
+        remove(&shell, &path);
+    }
+
+    let json = report(&shell, "");
+    let result = gate(&shell, "");
+    let fault = format!("{case}\n{}", result.out);
+    let mentions_rendering = ["blueprint", "runbook", "rendered"]
+        .iter()
+        .any(|word| result.out.contains(word));
+    let has_words = result.out.contains(case["says"].as_str().unwrap_or_default());
+    if json["risk"] != case["risk"] || mentions_rendering || !has_words {
+        return Some(fault);
+    }
+    result.exits(i32::from(!PASSING_RISKS.contains(&case["risk"].as_str().unwrap())));
+
+    let expected = case["at"].as_str()?;
+    let mut differences = json["differences"].as_array().unwrap().iter();
+    let worst = differences
+        .find(|difference| difference["risk"] == case["risk"])
+        .unwrap();
+    let text = shell.read(worst["artifact"].as_str().unwrap());
+    let line = text.lines().zip(1..).find(|(_, number)| worst["line"] == *number);
+    (!line.unwrap().0.contains(expected)).then_some(fault)
+}
+
+fn read_table() -> Value {
+    serde_yaml::from_str(include_str!("hazards.yaml")).unwrap()
+}
+
+fn check_cases(group: &str) {
+    let table = read_table();
+    let cases = table[group].as_array().unwrap().iter();
+    let faults = Vec::from_iter(cases.filter_map(|case| find_fault(&table["objects"], case)));
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+#[test]
+fn a_volume_may_grow_but_not_be_replaced() {
+    check_cases("volumes");
+}
+
+#[test]
+fn a_workload_may_be_released_but_not_lose_its_data() {
+    check_cases("workloads");
+}
+
+#[test]
+fn the_datastore_of_an_operator_may_be_patched_but_not_weakened() {
+    check_cases("operators");
+}
+
+#[test]
+fn a_backup_may_be_renamed_but_not_weakened() {
+    check_cases("backups");
+}
+
+#[test]
+fn only_the_guards_that_the_deployer_obeys_keep_an_object() {
+    check_cases("pruning");
+}
+
+#[test]
+fn data_that_moves_out_of_its_deployers_path_is_pruned() {
+    let table = read_table();
+    let text = |name: &str| table["objects"][name].as_str().unwrap();
+    let root = text("flux")
+        .replace("name: store", "name: root")
+        .replace("k8s/app", "k8s/syncs");
+    for (moved, status) in [("app/job", 0), ("app/claim", 1), ("app/dump", 1), ("syncs/store", 1)] {
+        let shell = committed(&[
+            ("k8s/root.yaml", &root),
+            ("k8s/syncs/store.yaml", text("flux")),
+            ("k8s/syncs/class.yaml", text("app/class")),
+            ("k8s/app/job.yaml", text("app/job")),
+            ("k8s/app/claim.yaml", text("app/claim")),
+            ("k8s/app/dump.yaml", text("app/dump")),
+            ("k8s/archive/README.md", "Retired manifests\n"),
+        ]);
+        shell.git(&format!("mv k8s/{moved}.yaml k8s/archive")).exits(0);
+        gate(&shell, "").exits(status);
+    }
+}

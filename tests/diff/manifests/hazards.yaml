@@ -1,0 +1,328 @@
+# Changes to hand-written objects, each with the highest risk that it must get.
+#
+# Each key of `objects` is a file below k8s/. A case commits the files in `with`, after the edits in `given`. It then
+# makes the edits in `edit` and deletes the files in `remove`. An edit is `OLD => NEW`, and applies to all files.
+# `says` is a part of the report, and `at` is a part of the line that the most dangerous difference points at.
+objects:
+  app/claim: |
+    apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata:
+      name: uploads
+      namespace: shop
+      annotations: {guard: none}
+    spec:
+      accessModes: [ReadWriteOnce]
+      storageClassName: fast
+      resources: {requests: {storage: 10Gi}}
+  app/namespace: |
+    {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
+  app/class: |
+    apiVersion: storage.k8s.io/v1
+    kind: StorageClass
+    metadata: {name: fast, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
+    provisioner: ebs.csi.aws.com
+    reclaimPolicy: Retain
+    allowVolumeExpansion: true
+  app/volume: |
+    apiVersion: v1
+    kind: PersistentVolume
+    metadata: {name: share}
+    spec:
+      persistentVolumeReclaimPolicy: Retain
+      nfs: {server: nas.example.com, path: /share}
+  app/web: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web, namespace: shop, labels: {app.kubernetes.io/component: database}}
+    spec:
+      replicas: 3
+      selector: {matchLabels: {app: web}}
+      template:
+        metadata: {labels: {app: web}}
+        spec:
+          containers:
+            - name: main
+              image: example.com/web:1.4.0
+              env:
+                - {name: DB_HOST, value: orders-rw}
+              volumeMounts: [{name: files, mountPath: /srv}]
+          volumes:
+            - {name: files, persistentVolumeClaim: {claimName: uploads}}
+  app/postgres: |
+    apiVersion: apps/v1
+    kind: StatefulSet
+    metadata: {name: ledger, namespace: shop}
+    spec:
+      replicas: 3
+      serviceName: ledger
+      persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain}
+      selector: {matchLabels: {app: ledger}}
+      template:
+        metadata: {labels: {app: ledger}}
+        spec:
+          initContainers: [{name: wait, image: "postgres:15.1", command: [pg_isready]}]
+          containers:
+            - name: server
+              image: postgres:16.8
+              env: [{name: TZ, value: UTC}]
+              volumeMounts: [{name: data, mountPath: /var/lib/postgresql/data}]
+      volumeClaimTemplates:
+        - metadata: {name: data}
+          spec: {resources: {requests: {storage: 5Gi}}}
+  app/cluster: |
+    apiVersion: postgresql.cnpg.io/v1
+    kind: Cluster
+    metadata: {name: orders, namespace: shop, annotations: {team: sales}}
+    spec:
+      instances: 3
+      imageName: ghcr.io/cloudnative-pg/postgresql:17.6
+      storage: {size: 20Gi}
+      postgresql:
+        parameters: {max_connections: "100"}
+        synchronous: {method: any, number: 1}
+      plugins:
+        - {name: barman-cloud.cloudnative-pg.io, enabled: true, parameters: {barmanObjectName: vault}}
+  app/archive: |
+    apiVersion: barmancloud.cnpg.io/v1
+    kind: ObjectStore
+    metadata: {name: vault, namespace: shop}
+    spec:
+      retentionPolicy: 30d
+      configuration: {destinationPath: "s3://backups/orders"}
+  app/schedule: |
+    apiVersion: postgresql.cnpg.io/v1
+    kind: ScheduledBackup
+    metadata: {name: nightly, namespace: shop}
+    spec:
+      cluster: {name: orders}
+      schedule: 0 0 2 * * *
+      suspend: false
+  app/dump: |
+    apiVersion: batch/v1
+    kind: CronJob
+    metadata: {name: nightly, namespace: shop}
+    spec:
+      schedule: 0 2 * * *
+      suspend: false
+      jobTemplate:
+        spec:
+          template:
+            spec:
+              containers: [{name: main, image: "postgres:16.8", command: [pg_dump, -f, /out/all.sql]}]
+  app/velero: |
+    apiVersion: velero.io/v1
+    kind: Schedule
+    metadata: {name: daily, namespace: velero}
+    spec:
+      schedule: 0 3 * * *
+      template:
+        includedNamespaces: [shop, wiki]
+        ttl: 2160h
+  app/volsync: |
+    apiVersion: volsync.backube/v1alpha1
+    kind: ReplicationSource
+    metadata: {name: offsite, namespace: shop}
+    spec:
+      sourcePVC: uploads
+      trigger: {schedule: "0 * * * *"}
+      restic: {repository: restic, retain: {daily: 14}}
+  app/zalando: |
+    apiVersion: acid.zalan.do/v1
+    kind: postgresql
+    metadata: {name: acid-db, namespace: shop}
+    spec:
+      numberOfInstances: 2
+      enableLogicalBackup: true
+      postgresql: {version: "16"}
+      patroni: {synchronous_mode: true}
+      volume: {size: 10Gi, storageClass: fast}
+  app/percona: |
+    apiVersion: pxc.percona.com/v1
+    kind: PerconaXtraDBCluster
+    metadata: {name: carts, namespace: shop}
+    spec:
+      pause: false
+      pxc: {size: 5, image: "percona/percona-xtradb-cluster:8.0.41"}
+      backup:
+        pitr: {enabled: true, storageName: s3}
+        storages: {s3: {s3: {bucket: first}}}
+        schedule: [{name: daily, schedule: "0 1 * * *", storageName: s3}]
+  app/cache: |
+    {apiVersion: dragonflydb.io/v1alpha1, kind: Dragonfly, metadata: {name: cache, namespace: shop}, spec: {replicas: 2}}
+  app/unknown: |
+    {apiVersion: pingcap.com/v1alpha1, kind: TidbCluster, metadata: {name: big, namespace: shop}, spec: {timezone: UTC}}
+  app/job: |
+    apiVersion: batch/v1
+    kind: Job
+    metadata: {name: migrate, namespace: shop}
+    spec: {template: {spec: {containers: [{name: main, image: "example.com/web:1.4.0"}]}}}
+  flux: |
+    apiVersion: kustomize.toolkit.fluxcd.io/v1
+    kind: Kustomization
+    metadata: {name: store, namespace: flux-system}
+    spec:
+      path: ./k8s/app
+      prune: true
+      sourceRef: {kind: GitRepository, name: flux-system}
+  argo: |
+    apiVersion: argoproj.io/v1alpha1
+    kind: Application
+    metadata: {name: store, namespace: argocd, finalizers: [resources-finalizer.argocd.argoproj.io]}
+    spec:
+      source: {repoURL: "https://example.com/shop.git", path: k8s/app}
+      destination: {server: "https://kubernetes.default.svc", namespace: shop}
+
+volumes:
+  - {with: claim, remove: claim, risk: data-loss, says: in an earlier change}
+  - {with: claim web, edit: ["uploads => media"], risk: data-loss, says: no longer mount the PVC `uploads`}
+  - {with: claim class, remove: claim, risk: recreate}
+  - {with: claim, given: ["fast => retain"], remove: claim, risk: data-loss}
+  - {with: claim, edit: ["fast => slow"], risk: recreate, at: "storageClassName: slow"}
+  - {with: claim, edit: ["Once => Many"], risk: recreate, at: accessModes}
+  - {with: claim, edit: ["fast => fast\n  dataSourceRef: {kind: VolumeSnapshot, name: s}"], risk: recreate, at: dataSourceRef}
+  - {with: claim class, given: ["storageClassName => # class"], edit: ["# class => storageClassName"], risk: reload}
+  - {with: claim, edit: ["10Gi => 20Gi"], risk: reload}
+  - {with: claim, edit: ["10Gi => 10G"], risk: recreate, says: cannot shrink}
+  - {with: claim, given: &bound ["  accessModes =>   volumeName: share\n  accessModes"], edit: ["10Gi => 20Gi"], risk: recreate}
+  - {with: claim class, given: *bound, edit: ["10Gi => 20Gi"], risk: reload}
+  - {with: claim volume, given: *bound, remove: claim, risk: recreate}
+  - {with: claim flux, given: ["prune: true => force: true"], edit: ["fast => slow"], risk: data-loss}
+  - {with: claim, given: ["guard: none => argocd.argoproj.io/sync-options: Force=true"], edit: ["fast => slow"], risk: data-loss}
+  - {with: claim, given: ["guard: none => kustomize.toolkit.fluxcd.io/ssa: IfNotPresent"], edit: ["fast => slow"], risk: reload}
+  - {with: volume, edit: ["/share => /other"], risk: recreate}
+  - {with: volume, edit: ["Retain => Delete"], risk: data-loss}
+  - {with: volume, remove: volume, risk: reload}
+  - {with: class, edit: ["ebs.csi => efs.csi"], risk: recreate}
+  - {with: class, edit: ["Expansion: true => Expansion: false"], risk: reload}
+
+workloads:
+  - {with: web job, edit: ["1.4.0 => 2.0.0"], risk: rolling-restart}
+  - {with: web, edit: ["name: files => name: media"], risk: rolling-restart}
+  - {with: web, edit: ["replicas: 3 => replicas: 2"], risk: reload}
+  - {with: web, edit: ["replicas: 3 => replicas: 0"], risk: outage, at: replicas}
+  - {with: web, edit: ["app: web => app: site"], risk: recreate, at: selector}
+  - {with: web, edit: ["persistentVolumeClaim: {claimName: uploads} => emptyDir: {}"], risk: data-loss}
+  - {with: web, edit: ["orders-rw => ledger"], risk: data-loss, says: another datastore, at: DB_HOST}
+  - {with: web, edit: ["orders-rw => orders-rw.shop.svc"], risk: rolling-restart}
+  - {with: web, edit: ["value: orders-rw => valueFrom: {secretKeyRef: {name: db, key: host}}"], risk: rolling-restart}
+  - {with: web namespace, remove: web namespace, risk: rolling-restart}
+  - {with: web claim, given: &mysql ["example.com/web:1.4.0 => mysql:8.0"], remove: web, risk: outage}
+  - {with: web claim, given: *mysql, edit: ["name: web => name: db"], risk: rolling-restart}
+  - {with: web, given: ["example.com/web:1.4.0 => redis:8.2"], edit: ["redis:8.2 => valkey/valkey:8.1"], risk: outage}
+  - with: web
+    given: ["example.com/web:1.4.0 => mysql:8.0", "persistentVolumeClaim: {claimName: uploads} => hostPath: {path: /disk1}"]
+    edit: ["disk1 => disk2"]
+    risk: data-loss
+  - {with: postgres, edit: ["16.8 => 17.5"], risk: outage, says: from major version 16 to 17, at: "17.5"}
+  - {with: postgres, edit: ["16.8 => 17.5", "15.1 => 15.2"], risk: outage, at: "17.5"}
+  - {with: postgres, edit: ["16.8 => 16.9", "15.1 => 18.1"], risk: rolling-restart}
+  - {with: postgres, edit: ["TZ, value: UTC => PGDATA, value: /var/lib/postgresql/data/new"], risk: data-loss}
+  - {with: postgres, edit: ["TZ, value: UTC => PGDATA, value: /var/lib/postgresql/data"], risk: rolling-restart}
+  - {with: postgres, edit: ["5Gi => 8Gi"], risk: recreate, at: 8Gi}
+  - {with: postgres, edit: ["serviceName: ledger => serviceName: other"], risk: recreate}
+  - {with: postgres, edit: ["replicas: 3 => replicas: 2"], risk: failover}
+  - {with: postgres, edit: ["replicas: 3 => replicas: 1"], risk: data-loss}
+  - {with: postgres, edit: ["Retain => Delete"], risk: data-loss}
+  - {with: postgres, remove: postgres, risk: outage}
+  - {with: postgres, given: ["Retain => Delete"], remove: postgres, risk: data-loss}
+
+operators:
+  - {with: cluster, edit: ["orders => sales"], risk: data-loss, says: (was Cluster shop/orders)}
+  - {with: cluster, edit: ["17.6 => 17.7"], risk: rolling-restart}
+  - {with: cluster, edit: ["100 => 200", "20Gi => 30Gi", "instances: 3 => instances: 4"], risk: rolling-restart}
+  - {with: cluster, edit: ["17.6 => 18.1"], risk: data-loss, says: new major version, at: imageName}
+  - {with: cluster, given: ["enabled: true => enabled: false"], edit: ["17.6 => 18.1"], risk: outage}
+  - {with: cluster, edit: ["instances: 3 => instances: 2"], risk: brief-outage}
+  - {with: cluster, edit: ["instances: 3 => instances: 1"], risk: data-loss}
+  - {with: cluster, edit: ["synchronous: => # synchronous:"], risk: data-loss}
+  - {with: cluster, edit: ["20Gi => 10Gi"], risk: recreate}
+  - {with: cluster, edit: ["team: sales => cnpg.io/hibernation: 'on'"], risk: outage}
+  - {with: cluster, given: &edb ["postgresql.cnpg.io => postgresql.k8s.enterprisedb.io"], edit: ["instances: 3 => instances: 1"], risk: data-loss}
+  - {with: zalando, remove: zalando, risk: data-loss}
+  - {with: zalando, edit: ["16 => 17"], risk: outage, at: version}
+  - {with: zalando, edit: ["Instances: 2 => Instances: 1"], risk: data-loss}
+  - {with: zalando, edit: ["mode: true => mode: false"], risk: data-loss, at: patroni}
+  - {with: zalando, edit: ["fast => slow"], risk: recreate}
+  - {with: zalando, edit: ["10Gi => 20Gi"], risk: reload}
+  - {with: percona, edit: ["pause: false => pause: true"], risk: outage}
+  - {with: percona, edit: ["size: 5 => size: 3"], risk: failover}
+  - {with: percona, edit: ["8.0.41 => 8.4.4"], risk: outage}
+  - {with: percona, edit: ["8.0.41 => 8.0.42"], risk: reload}
+  - {with: cache, remove: cache, risk: reload}
+  - {with: unknown, remove: unknown, risk: data-loss, says: may delete data}
+  - {with: unknown, edit: ["UTC => CET"], risk: reload}
+
+backups:
+  - {with: cluster archive, edit: ["enabled: true => enabled: false"], risk: data-loss}
+  - {with: cluster archive, remove: archive, risk: data-loss}
+  - {with: cluster archive, edit: ["vault => offsite"], risk: reload}
+  - {with: archive, edit: ["30d => 7d"], risk: data-loss, at: retentionPolicy}
+  - {with: archive, edit: ["30d => 60d"], risk: reload}
+  - {with: archive, edit: ["backups/ => other/"], risk: data-loss, at: destinationPath}
+  - {with: schedule, remove: schedule, risk: data-loss}
+  - {with: schedule, edit: ["false => true"], risk: data-loss, at: suspend}
+  - {with: schedule, edit: ["2 * * * => 2 * * 0"], risk: data-loss, says: time between two backups}
+  - {with: schedule, edit: ["2 * * * => 2 31 2 *"], risk: data-loss, says: no longer taken}
+  - {with: schedule dump, edit: ["nightly => daily", "2 * => 4 *"], risk: reload}
+  - {with: schedule, given: ["false => true"], remove: schedule, risk: reload}
+  - {with: dump, remove: dump, risk: data-loss}
+  - {with: dump, edit: ["false => true"], risk: data-loss}
+  - {with: dump, edit: ["16.8 => 18.1"], risk: reload}
+  - {with: dump, given: ["pg_dump => psql"], remove: dump, risk: reload}
+  - {with: schedule, given: *edb, remove: schedule, risk: data-loss}
+  - {with: dump, given: ["batch/v1 => argoproj.io/v1alpha1", "CronJob => CronWorkflow", "nightly => db-backup"], remove: dump, risk: data-loss}
+  - {with: web, given: ["DB_HOST, value: orders-rw => USE_WALG_BACKUP, value: 'true'"], edit: ["true => false"], risk: data-loss}
+  - {with: web, given: ["DB_HOST, value: orders-rw => SKIP_BACKUP, value: 'true'"], edit: ["true => false"], risk: rolling-restart}
+  - with: cluster
+    given: ["enabled: true => enabled: false", "  plugins =>   backup: {retentionPolicy: 30d, barmanObjectStore: {destinationPath: 's3://a'}}\n  plugins"]
+    edit: ["30d => 7d"]
+    risk: data-loss
+    says: "`spec.backup.retentionPolicy`: the retention is shorter"
+  - {with: dump, given: ["0 2 * * * => '@daily-random'"], edit: ["daily => weekly"], risk: data-loss}
+  - {with: dump, given: ["pg_dump, -f, /out/all.sql => sh, -c, 'pg_dump -f /a.sql; aws s3 cp /a.sql s3://b/'"], edit: ["; aws s3 cp /a.sql s3://b/ => "], risk: data-loss, says: no longer uploaded}
+  - {with: dump, given: ["pg_dump, -f, /out/all.sql => sh, -c, 'pg_dump -f /a.sql; aws s3 cp /a.sql s3://b/'"], edit: ["'pg_dump => 'mysqldump x > /b.sql; pg_dump"], risk: reload}
+  - with: dump
+    given:
+      - "pg_dump, -f, /out/all.sql] => sh, -c, 'pg_dump -f /out/a.sql; find /out -mtime +30 -delete'], volumeMounts: [{name: out, mountPath: /out}]"
+      - "containers: => volumes: [{name: out, persistentVolumeClaim: {claimName: dumps}}]\n          containers:"
+    edit: ["+30 => +2"]
+    risk: data-loss
+  - {with: web, given: &days ["DB_HOST, value: orders-rw => BACKUP_KEEP_DAYS, value: '30'"], edit: ["30 => 7"], risk: data-loss}
+  - {with: web, given: *days, edit: ["30 => 100"], risk: rolling-restart}
+  - {with: web, given: ["{labels: {app: web} => {labels: {app: web}, annotations: {backup.velero.io/backup-volumes: files}"], edit: ["backup.velero.io/backup-volumes: files => "], risk: data-loss}
+  - {with: velero, edit: [", wiki] => ]"], risk: data-loss, at: includedNamespaces}
+  - {with: velero, edit: [", wiki] => , wiki, blog]"], risk: reload}
+  - {with: velero, edit: ["ttl => # ttl"], risk: data-loss, says: retention is shorter}
+  - {with: volsync, edit: ["14 => 3"], risk: data-loss}
+  - {with: volsync, remove: volsync, risk: data-loss}
+  - {with: zalando, edit: ["Backup: true => Backup: false"], risk: data-loss}
+  - {with: percona, edit: ["first => second"], risk: data-loss, says: another destination}
+  - {with: percona, edit: ["enabled: true => enabled: false"], risk: data-loss, at: pitr}
+
+pruning:
+  - {with: claim, given: &flux ["guard: none => kustomize.toolkit.fluxcd.io/prune: disabled"], remove: claim, risk: none, says: unmanaged}
+  - {with: claim, given: &argo ["guard: none => argocd.argoproj.io/sync-options: Prune=false"], remove: claim, risk: none}
+  - {with: claim, given: &helm ["guard: none => helm.sh/resource-policy: keep"], remove: claim, risk: data-loss}
+  - {with: claim namespace, given: *flux, remove: claim namespace, risk: data-loss}
+  - {with: claim namespace, remove: namespace, risk: data-loss, says: such as PersistentVolumeClaim shop/uploads}
+  - {with: claim, given: *flux, edit: ["disabled => enabled"], risk: data-loss, at: annotations}
+  - {with: claim, edit: ["guard: none => kustomize.toolkit.fluxcd.io/prune: disabled", "uploads => media"], risk: data-loss}
+  - {with: claim job flux, given: *flux, remove: claim, risk: none}
+  - {with: claim job flux, given: *argo, remove: claim, risk: data-loss}
+  - {with: claim job flux, given: &kept ["prune: true => prune: false"], remove: claim, risk: none}
+  - {with: claim flux, given: *kept, edit: ["prune: false => prune: true"], risk: data-loss, at: prune}
+  - {with: job flux, given: *kept, edit: ["prune: false => prune: true"], risk: reload}
+  - {with: claim flux, remove: flux, risk: data-loss}
+  - {with: claim flux, given: *kept, remove: flux, risk: none}
+  - {with: claim flux, given: ["prune: true => prune: true\n  deletionPolicy: Orphan"], remove: flux, risk: none}
+  - {with: claim flux, given: ["prune: true => prune: false\n  deletionPolicy: Delete"], remove: flux, risk: data-loss}
+  - {with: claim flux, edit: ["name: store => name: market"], risk: data-loss, says: takes it over first}
+  - {with: claim flux, given: *flux, edit: ["name: store => name: market"], risk: reload}
+  - {with: claim job argo, remove: claim, risk: data-loss}
+  - {with: claim job argo, given: *argo, remove: claim, risk: none}
+  - {with: claim job argo, given: *helm, remove: claim, risk: data-loss}
+  - {with: claim argo, given: *argo, remove: argo, risk: data-loss, says: Delete=false}
+  - {with: claim argo, given: *helm, remove: argo, risk: reload}
+  - {with: claim argo, given: ["[resources-finalizer.argocd.argoproj.io] => []"], remove: argo, risk: none}
+  - {with: claim argo, edit: ["kubernetes.default.svc => other.example.com"], risk: data-loss, says: another cluster}

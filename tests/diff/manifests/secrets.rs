@@ -1,0 +1,77 @@
+//! No report shows the value of a Secret, and ordinary settings stay readable.
+
+use super::{committed, gate};
+
+/// `@N` becomes a number that differs between the sides. The canaries have no telling name or form.
+const OBJECTS: &str = include_str!("secrets.yaml");
+const NAMESPACE: &str = "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n";
+
+fn side(number: &str) -> String {
+    format!("{NAMESPACE}---\n{}", OBJECTS.replace("@N", number))
+}
+
+/// Searches every format for canaries, and returns the JSON report.
+#[track_caller]
+fn assert_no_canary(before: &str, after: &str) -> String {
+    let shell = committed(&[("k8s/all.yaml", before)]);
+    shell.write("k8s/all.yaml", after);
+    for format in ["", "--unified", "--format markdown", "--format json"] {
+        for variables in ["", "--show-variables"] {
+            gate(&shell, &format!("{format} {variables}"))
+                .prints(" shop/")
+                .lacks("canary")
+                .lacks("Y2FuYXJ5")
+                .lacks("73517351");
+        }
+    }
+    gate(&shell, "--format json").out
+}
+
+#[test]
+fn added_and_removed_objects_show_no_secret() {
+    assert_no_canary(NAMESPACE, &side("1"));
+    assert_no_canary(&side("1"), NAMESPACE);
+}
+
+#[test]
+fn renamed_objects_show_no_secret() {
+    assert_no_canary(&side("1"), &side("1").replace("name: first", "name: second"));
+}
+
+#[test]
+fn changed_objects_show_their_settings_but_no_secret() {
+    let report = assert_no_canary(&side("1"), &side("2"));
+    for setting in [
+        "valkey:8.1.2@sha256",
+        "chart-tag-2",
+        "chart-claim-2",
+        "pod-claim-2",
+        "patched-image:2",
+        "level-2",
+        "remote-entry-2",
+        "12Gi",
+    ] {
+        assert!(report.contains(setting), "{setting} is not in {report}");
+    }
+}
+
+#[test]
+fn the_schema_of_a_new_crd_is_left_out() {
+    const CRD: &str = "\
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: wikis.example.com}
+spec: {versions: [{name: v1, schema: {openAPIV3Schema: {description: much prose}}}]}
+";
+    let shell = committed(&[("k8s/all.yaml", NAMESPACE)]);
+    shell.write("k8s/all.yaml", &format!("{NAMESPACE}---\n{CRD}"));
+    gate(&shell, "--format json").prints("(not shown)").lacks("much prose");
+}
+
+#[test]
+fn a_new_variable_shows_only_on_request() {
+    let shell = committed(&[("k8s/all.yaml", &side("1"))]);
+    shell.edit("k8s/all.yaml", "LOG_LEVEL, value: level-1", "COLOUR, value: turquoise");
+    gate(&shell, "").prints("COLOUR").lacks("turquoise");
+    gate(&shell, "--show-variables").prints("turquoise");
+}
