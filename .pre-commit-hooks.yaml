@@ -19,6 +19,17 @@
   types: [text]
   require_serial: true
   stages: [pre-commit, pre-merge-commit, pre-push, manual]
+- id: hagen-diff
+  name: hagen diff --files
+  description: Stops a dangerous change to hand-written manifests, such as a deleted database.
+  entry: hagen diff --files --against git:HEAD
+  # .hagen.yaml names the files. `args` of your own replace these, so repeat them beside `--files=PATH`.
+  args: [--max-risk=rolling-restart, --fail-on-regression]
+  language: system
+  pass_filenames: false
+  always_run: true
+  # Before a push, the change is part of HEAD already.
+  stages: [pre-commit, manual]
 - id: hagen-render
   name: hagen render
   description: Renders the committed tree again.

@@ -36,7 +36,9 @@ inputs:
     description: The lowest level of a finding that stops a pull request, such as `warning`.
     default: ""
   max-risk:
-    description: The highest risk with which a pull request may merge, such as `rolling-restart`.
+    description: >-
+      The highest risk with which a pull request may merge, such as `rolling-restart`. It applies to rendered output and to
+      hand-written manifests. `brief-outage` also lets patch updates of a blueprint's databases pass.
     default: ""
   fail-on-regression:
     description: Stop a pull request that breaks, loosens or removes an objective.
@@ -57,7 +59,7 @@ inputs:
     description: Upload the findings to code scanning.
     default: "true"
   token:
-    description: The token that writes the comment.
+    description: The token that writes the comment and reads the current labels.
     default: ${{ github.token }}
   comment-author:
     description: The account of `token`, if it is an app token.
@@ -109,6 +111,7 @@ runs:
         HAGEN_CI_MAX_RISK: ${{ inputs.max-risk }}
         HAGEN_CI_FAIL_ON_REGRESSION: ${{ inputs.fail-on-regression }}
         HAGEN_CI_ACCEPT_LABEL: ${{ inputs.accept-label }}
+        HAGEN_TOKEN: ${{ inputs.token }}
       run: bash "$GITHUB_ACTION_PATH/scripts/judge"
     - name: Comment
       if: ${{ !cancelled() && steps.fetch.outcome == 'success' }}

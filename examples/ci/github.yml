@@ -11,7 +11,7 @@ on:
     branches: [main]
 permissions:
   contents: read
-  pull-requests: write # for the comment
+  pull-requests: write # for the comment and the current labels
   security-events: write # for code scanning
   actions: read # for code scanning in a private repository
 # An older run must not write its comment over that of a newer one.
@@ -31,6 +31,8 @@ jobs:
         with:
           since: true
           fail-on: warning
+          # This stops a deleted database or a major upgrade, in a blueprint and in hand-written manifests.
+          # `brief-outage` also lets patch updates of a blueprint's databases pass, and still stops data loss.
           max-risk: rolling-restart
           fail-on-regression: true
           # The action renders again on the branches of these bots. Leave both inputs out if it must never push.

@@ -1,5 +1,12 @@
 # Add this to .gitlab-ci.yml, and replace GROUP/hagen and the address with those that you take hagen from.
 # The masked variable HAGEN_TOKEN allows the comment, and HAGEN_PUSH_TOKEN allows the push. README.md beside this file has the rest.
+
+# hagen's job runs in a merge request pipeline, and GitLab then decides on the merge by that pipeline alone. These rules add your
+# jobs to it, unless they have `rules` or `only`. If you have `workflow:rules` already, add only the first rule to them.
+workflow:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+    - when: always
 include:
   - project: GROUP/hagen
     ref: v0.5.0
@@ -8,6 +15,8 @@ include:
       releases: https://github.com/OWNER/hagen/releases/download
       since: true
       fail-on: warning
+      # This stops a deleted database or a major upgrade, in a blueprint and in hand-written manifests.
+      # `brief-outage` also lets patch updates of a blueprint's databases pass, and still stops data loss.
       max-risk: rolling-restart
       fail-on-regression: true
       bots: renovate-bot

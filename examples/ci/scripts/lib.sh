@@ -22,7 +22,7 @@ if [ "$HAGEN_CI_FORGE" = github ]; then
     AUTHOR=$(event .pull_request.user.login) PUSHER=$GITHUB_ACTOR
     LABELS=$(event '([.pull_request.labels[]?.name] | join("\n"))')
     SOURCE=$(event .pull_request.head.repo.full_name) TARGET=$GITHUB_REPOSITORY
-    REMOTE=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git
+    REMOTE=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git API=$GITHUB_API_URL REQUEST_PATH=repos/$TARGET/pulls/$REQUEST
     # The checkout is a trial merge. Its first parent may be newer than the base that the event names.
     if [ -n "$REQUEST" ] && [ "$(git rev-parse --quiet --verify HEAD^2)" = "$TIP" ]; then BASE=HEAD^1; fi
 else
@@ -32,7 +32,7 @@ else
     AUTHOR=$GITLAB_USER_LOGIN PUSHER=$GITLAB_USER_LOGIN
     LABELS=$(tr , '\n' <<< "$CI_MERGE_REQUEST_LABELS")
     SOURCE=$CI_MERGE_REQUEST_SOURCE_PROJECT_ID TARGET=$CI_MERGE_REQUEST_PROJECT_ID
-    REMOTE=$CI_PROJECT_URL.git
+    REMOTE=$CI_PROJECT_URL.git API=$CI_API_V4_URL REQUEST_PATH=projects/$TARGET/merge_requests/$REQUEST
     # A merge train holds the changes of others, too: it gets no comment and no push.
     [ "$CI_MERGE_REQUEST_EVENT_TYPE" != merge_train ] || REQUEST=''
 fi
@@ -41,6 +41,23 @@ fi
 
 REPORTS=$HAGEN_CI_REPORTS
 split "$HAGEN_CI_BLUEPRINT"; BLUEPRINT=("${ITEMS[@]}")
+
+# api METHOD PATH [OPTION...]: the token goes through a pipe, so no list of processes shows it.
+api() {
+    printf '%s\n' "Authorization: Bearer $HAGEN_TOKEN" 'Content-Type: application/json' |
+        curl --fail --silent --show-error --max-time 60 --header @- --request "$1" --url "$API/$2" "${@:3}"
+}
+
+# Updates LABELS. A re-run on GitHub repeats the old event, which may have a label that a reviewer has removed since.
+refresh_labels() {
+    local current names='[.labels[] | .name? // .] | join("\n")'
+    if [ -n "$HAGEN_TOKEN" ] && current=$(api GET "$REQUEST_PATH" --retry 2 | jq -j "$names"); then
+        LABELS=$current
+    elif [ "${GITHUB_RUN_ATTEMPT:-1}" != 1 ] && [ -n "$LABELS" ]; then
+        say warning "this re-run cannot read the current labels, so none counts; grant 'pull-requests: read', or add the label again"
+        LABELS=''
+    fi
+}
 
 # Prints the trees that .hagen.yaml names: `=` for `output`, `ENV=` for each of `outputs`. hagen itself reads their directories.
 configured_trees() {

@@ -32,7 +32,9 @@ spec:
       description: The lowest level of a finding that stops a merge request, such as `warning`.
       default: ""
     max-risk:
-      description: The highest risk with which a merge request may merge, such as `rolling-restart`.
+      description: >-
+        The highest risk with which a merge request may merge, such as `rolling-restart`. It applies to rendered output and to
+        hand-written manifests. `brief-outage` also lets patch updates of a blueprint's databases pass.
       default: ""
     fail-on-regression:
       description: Stop a merge request that breaks, loosens or removes an objective.
@@ -41,6 +43,10 @@ spec:
     accept-label:
       description: The label with which a reviewer lets one merge request pass these three gates.
       default: hagen-accept-risk
+    branch-wait:
+      description: The seconds to wait for jobs that run only in the branch pipeline, which must pass too. `off` ignores them.
+      default: "1800"
+      regex: ^([0-9]+|off)$
     comment:
       description: Keep one comment on the merge request.
       type: boolean
@@ -82,6 +88,7 @@ spec:
     HAGEN_CI_FAIL_ON: {value: "$[[ inputs.fail-on ]]", expand: false}
     HAGEN_CI_MAX_RISK: {value: "$[[ inputs.max-risk ]]", expand: false}
     HAGEN_CI_ACCEPT_LABEL: {value: "$[[ inputs.accept-label ]]", expand: false}
+    HAGEN_CI_BRANCH_WAIT: {value: "$[[ inputs.branch-wait ]]", expand: false}
     HAGEN_CI_BOTS: {value: "$[[ inputs.bots ]]", expand: false}
     HAGEN_CI_NAME: {value: "$[[ inputs.name ]]", expand: false}
   script:

@@ -1,4 +1,4 @@
-"""A mock of GitHub and GitLab on 127.0.0.1: release downloads, the comments of one request, and pushes to real repositories."""
+"""A mock of GitHub and GitLab on 127.0.0.1: release downloads, one request with its comments and pipelines, and git pushes."""
 
 import base64
 import json
@@ -12,6 +12,7 @@ from urllib.parse import parse_qs, urlsplit
 # No log may show one of these.
 TOKENS = WORKFLOW, READER, PROJECT, PUSH, RELEASES = [f"secret-{name}" for name in "workflow reader project push releases".split()]
 ACCOUNTS = {WORKFLOW: "github-actions[bot]", READER: "github-actions[bot]", PROJECT: "project_bot"}
+BRANCH_PIPELINE, REQUEST_PIPELINE = "41", "42"
 
 
 def basic(token):
@@ -27,6 +28,10 @@ class Forge(ThreadingHTTPServer):
         self.root, self.version, self.assets = root, version, dict(assets)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.comments = []  # (account, text); the id is the index
+        self.labels = []
+        self.jobs = {}  # the names of the jobs, by the id of their pipeline
+        self.branch_pipeline = {}  # its `ref`, `sha` and `source`
+        self.branch_states = []  # each request takes one, and the last one stays
         self.private = False
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -58,7 +63,23 @@ class Handler(BaseHTTPRequestHandler):
             return 401, {}
         if url.path.endswith("/user"):
             return (200, {"username": ACCOUNTS[token]}) if url.path == "/v4/user" else (403, {})
+        if url.path == "/v3/repos/shop/infra/pulls/7":
+            return 200, {"labels": [{"name": name} for name in self.server.labels]}
+        if url.path == "/v4/projects/1/merge_requests/7":
+            return 200, {"labels": self.server.labels}
+        if found := re.fullmatch(r"/v4/projects/1/pipelines(?:/(\d+)(?:/(jobs|bridges))?)?", url.path):
+            return self.pipeline(*found.groups(), parse_qs(url.query))
         return self.comment(url, body, token)
+
+    def pipeline(self, number, part, query):
+        forge = self.server
+        if not number:
+            matches = all([forge.branch_pipeline.get(name)] == values for name, values in query.items())
+            return 200, [{"id": int(BRANCH_PIPELINE)}] if matches else []
+        if part:
+            return 200, [{"name": name, "allow_failure": False} for name in forge.jobs[number] if part == "jobs"]
+        assert number == BRANCH_PIPELINE, number
+        return 200, {"status": forge.branch_states.pop(0) if forge.branch_states[1:] else forge.branch_states[0]}
 
     def release(self, path, token):
         forge, api = self.server, "/v3/repos/OWNER/hagen/releases"

@@ -1,4 +1,4 @@
-"""pipelines.py HAGEN WORK: makes a release of HAGEN, then plays pull requests that fetch it, on both forges, and the hooks."""
+"""pipelines.py HAGEN WORK [CASE...]: makes a release of HAGEN, then plays pull requests that fetch it, on both forges, and the hooks."""
 
 import hashlib
 import json
@@ -48,6 +48,27 @@ spec:
     metadata: {labels: {app: other}}
     spec: {containers: [{name: old, image: "old:1"}]}
 """
+DATABASE = """apiVersion: postgresql.cnpg.io/v1
+kind: Cluster
+metadata: {name: notes-db, namespace: notes}
+spec:
+  instances: 3
+  imageName: ghcr.io/cloudnative-pg/postgresql:17.6
+  storage: {size: 10Gi}
+"""
+RELEASE = """apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: wiki, namespace: notes}
+spec:
+  interval: 1h
+  chart: {spec: {chart: wiki, version: 1.0.0, sourceRef: {kind: HelmRepository, name: charts}}}
+"""
+MANIFESTS = {
+    ".hagen.yaml": f"version: {VERSION}\nfiles: [k8s]\n",
+    "k8s/db.yaml": DATABASE,
+    "k8s/wiki.yaml": RELEASE,
+    "k8s/blog.yaml": RELEASE.replace("wiki", "blog"),
+}
 # git allows this name, and a shell would trip over it.
 BRANCH = "update/it's-$HOME;\"web\""
 
@@ -76,6 +97,14 @@ def fails(job, *said):
     return passes(job, *said, failed=True)
 
 
+def answers(job, answer, *said):
+    """The job ended as the first line of its report says, and that line has these texts. Returns the report."""
+    report = passes(job, failed=answer == "Do not merge:").reports["summary"]
+    first = report.splitlines()[0]
+    assert first.startswith(f"**{answer}") and all(it in first for it in said), report
+    return report
+
+
 class Repository:
     """A user's repository on a forge of its own. `files` are on main, in `folder`; the branch of the pull request is checked out."""
 
@@ -84,7 +113,7 @@ class Repository:
         self.forge = forge.Forge(self.root, VERSION, LIGHT)
         self.comments, self.origin, self.clone = self.forge.comments, self.root / "shop/infra.git", self.root / "clone"
         self.folder = self.clone / folder
-        self.labels = []
+        self.rerun_labels = None  # the labels of the old event, if the run is a re-run
         git(self.root, "init", "--bare", "-b", "main", self.origin)
         git(self.root, "init", "-b", "main", self.clone)
         files = files or {".hagen.yaml": CONFIG, "blueprint.yaml": BLUEPRINT}
@@ -100,7 +129,10 @@ class Repository:
     def write(self, files):
         for name, content in files.items():
             (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (self.folder / name).write_text(content)
+            if content is None:
+                (self.folder / name).unlink()
+            else:
+                (self.folder / name).write_text(content)
         self.git("add", "--all")
 
     def commit(self, files, render=False):
@@ -136,7 +168,8 @@ class Repository:
         head = {"sha": tip, "repo": {"full_name": "alice/infra" if fork else "shop/infra"}}
         payload = {"pull_request": {event: {"number": 7, "user": {"login": user}, "head": head, "base": {"sha": self.first}}},
                    "merge_group": {event: {"base_sha": self.tip("main")}}, "push": {"before": self.first}}[event]
-        payload.get("pull_request", {})["labels"] = [{"name": name} for name in self.labels]
+        payload.get("pull_request", {})["labels"] = [{"name": name} for name in self.rerun_labels or self.forge.labels]
+        job.env["GITHUB_RUN_ATTEMPT"] = "2" if self.rerun_labels else "1"
         (job.temp / "event").write_text(json.dumps(payload))
         # actions/checkout leaves this behind unless it is told not to.
         git(job.cwd, "config", f"http.{url}/.extraheader", f"Authorization: Basic {forge.basic(forge.WORKFLOW)}")
@@ -154,12 +187,13 @@ class Repository:
         assert ROOT / include["file"] == CI / "templates/hagen.yml"
         job.env.update(CI_API_V4_URL=f"{url}/v4", CI_PROJECT_URL=f"{url}/shop/infra", CI_PROJECT_DIR=job.cwd, CI_DEFAULT_BRANCH="main",
                        CI_COMMIT_SHA=git(job.cwd, "rev-parse", "HEAD"), GITLAB_USER_LOGIN="renovate-bot" if bot else "alice",
-                       HAGEN_TOKEN="" if fork else forge.PROJECT, HAGEN_PUSH_TOKEN=push)
+                       HAGEN_TOKEN="" if fork else forge.PROJECT, HAGEN_PUSH_TOKEN=push,
+                       CI_PROJECT_ID="1", CI_PIPELINE_ID=forge.REQUEST_PIPELINE)
         if event == "push":
             job.env.update(CI_PIPELINE_SOURCE="push", CI_COMMIT_BRANCH="main", CI_COMMIT_BEFORE_SHA=self.first)
         else:
             request = dict(IID="7", PROJECT_ID="1", SOURCE_PROJECT_ID="2" if fork else "1", SOURCE_BRANCH_NAME=BRANCH,
-                           DIFF_BASE_SHA=self.first, EVENT_TYPE="detached", LABELS=",".join(self.labels))
+                           DIFF_BASE_SHA=self.first, EVENT_TYPE="detached", LABELS=",".join(self.rerun_labels or self.forge.labels))
             if event == "merge_group":
                 request.update(EVENT_TYPE="merge_train", SOURCE_BRANCH_SHA=tip, TARGET_BRANCH_SHA=self.tip("main"))
             job.env.update({f"CI_MERGE_REQUEST_{name}": it for name, it in request.items()}, CI_PIPELINE_SOURCE="merge_request_event")
@@ -283,6 +317,65 @@ def by_hand(kind):
     repo.annotated(fails(repo.play({"directory": "k8s", "check-args": "--fail-on=warning\n--quiet"})), "k8s/new.yaml")
 
 
+def deleted_database(kind):
+    """a deleted database stops unless it is excluded or no gate is set; the label accepts it, but not once it is removed"""
+    repo = Repository(kind, MANIFESTS)
+    repo.commit({"k8s/db.yaml": None})
+    answers(repo.play({"files": "k8s"}), "Do not merge:", "notes-db", "data-loss")
+    answers(repo.play({"max-risk": "", "fail-on-regression": False}), "May merge:")
+    for exclude in "--exclude=db.yaml", "--exclude\ndb.yaml":
+        answers(repo.play({"check-args": f"{exclude}\n--level\nbackup=off"}), "May merge:")
+    repo.forge.labels = ["hagen-accept-risk"]
+    answers(repo.play(), "May merge, because the label", "notes-db")
+    if kind == "github":
+        answers(repo.play({"token": ""}), "May merge, because the label")
+    repo.rerun_labels, repo.forge.labels = repo.forge.labels, []
+    answers(repo.play(), "Do not merge:", "notes-db")
+    if kind == "github":
+        fails(repo.play({"token": ""}), "cannot read the current labels")
+
+
+def bumps(kind):
+    """a bot's patch update passes and its major upgrade stops; the comment quotes a finding, and names a skipped file once"""
+    repo = Repository(kind, MANIFESTS)
+    repo.commit({"k8s/wiki.yaml": RELEASE.replace("1.0.0", "1.1.0")})
+    for inputs in {"max-risk": "", "fail-on-regression": False}, {}:
+        report = answers(repo.play(inputs, bot=True), "May merge:", "; 1 changed file was not fully checked.")
+        assert report.count("\n| `k8s/wiki.yaml` |") == 1 and "blog" not in report and len(repo.comments) == 1, report
+    answers(repo.play({"check-args": "--require-coverage"}), "Do not merge:", "1 changed file")
+    repo.commit({"k8s/wiki.yaml": RELEASE, "k8s/db.yaml": DATABASE.replace("17.6", "17.7")})
+    answers(repo.play(bot=True), "May merge:", "no risk is above rolling-restart")
+    repo.commit({"k8s/db.yaml": DATABASE.replace("17.6", "18.1"), "k8s/old.yaml": FAULTY})
+    answers(repo.play(bot=True), "Do not merge:", "does not select", "(`k8s/old.yaml:", "notes-db", "outage")
+
+
+def beside_blueprint():
+    """hand-written files are rated beside a blueprint, whose output is rated only once although it lies among them"""
+    repo = Repository("github", MANIFESTS | {".hagen.yaml": CONFIG + "files: [.]\n", "blueprint.yaml": BLUEPRINT})
+    repo.commit({"blueprint.yaml": NEW_DIGEST, "k8s/db.yaml": None}, render=True)
+    rendered, written = answers(repo.play(), "Do not merge:", "notes-db").split("## Hand-written files")
+    assert "0123abcd" in rendered and not any(it in written for it in ("out/", "blueprint.yaml")), written
+
+
+def own_jobs():
+    """on GitLab, a job that runs only in the branch pipeline still decides on the merge, whatever the label says"""
+    repo = Repository("gitlab", MANIFESTS)
+    repo.forge.branch_pipeline = {"ref": BRANCH, "sha": repo.commit({"notes.txt": "unrelated"}), "source": "push"}
+    repo.forge.jobs = {forge.BRANCH_PIPELINE: ["test"], forge.REQUEST_PIPELINE: ["hagen"]}
+    repo.forge.labels = ["hagen-accept-risk"]
+    repo.forge.branch_states = ["running", "success"]
+    passes(repo.play(), 'waits for them: "test"')
+    repo.forge.branch_states = ["running"]
+    answers(repo.play({"branch-wait": "0"}), "Do not merge:", "branch pipeline", "`running`")
+    repo.forge.branch_states = ["failed"]
+    answers(repo.play(), "Do not merge:", "branch pipeline", "`failed`")
+    answers(repo.play(fork=True), "May merge:", "the branch pipeline was not checked")
+    passes(repo.play({"branch-wait": "off"}))
+    # With the example's `workflow:rules`, GitLab itself sees the job fail.
+    repo.forge.jobs[forge.REQUEST_PIPELINE].append("test")
+    passes(repo.play())
+
+
 def bots(kind):
     """only a bot's branch of the same repository is rendered again, with the push token, and no newer commit or hand edit is lost"""
     config = f"version: {VERSION}\r\nblueprint: blueprint.yaml\r\noutputs: {{staging: out/staging}}\r\noutput: out/main\r\n"
@@ -328,7 +421,9 @@ def hooks():
     manifest = ROOT / ".pre-commit-hooks.yaml"
     source, repo = Repository("github", {manifest.name: manifest.read_text()}), Repository("github")
     config = {"repos": [{"repo": str(source.origin), "rev": source.first, "hooks": [{"id": it["id"]} for it in load(manifest)]}]}
-    repo.commit({".pre-commit-config.yaml": yaml.safe_dump(config), "k8s/old.yaml": FAULTY})
+    diff = next(it for it in config["repos"][0]["hooks"] if it["id"] == "hagen-diff")
+    diff["args"] = ["--max-risk=rolling-restart", "--files=k8s"]
+    repo.commit({".pre-commit-config.yaml": yaml.safe_dump(config), "k8s/old.yaml": FAULTY, "k8s/db.yaml": DATABASE})
 
     def hook(files, *name):
         repo.write(files)
@@ -342,6 +437,9 @@ def hooks():
     passes(hook({}))
     assert "old.yaml" not in fails(hook({"k8s/a new.yaml": FAULTY.replace("old", "new")}, "hagen-files"), "k8s/a new.yaml:").log
     fails(hook({"blueprint.yaml": INVALID}, "hagen-check"), "prot")
+    del diff["args"]
+    files = MANIFESTS | {".pre-commit-config.yaml": yaml.safe_dump(config), "k8s/db.yaml": None}
+    fails(hook(files, "hagen-diff"), "notes-db", "data-loss")
 
 
 def gate(kind):
@@ -365,9 +463,12 @@ def attempt(case, *kind):
 def main():
     if not attempt(release):
         return 1
-    cases = [(case, kind) for case in (gate, bots, one_comment, by_inputs, by_hand) for kind in ("github", "gitlab")]
+    on_both = gate, bots, one_comment, by_inputs, by_hand, deleted_database, bumps
+    cases = [(case, kind) for case in on_both for kind in ("github", "gitlab")]
+    cases += [(case,) for case in (beside_blueprint, own_jobs, definitions, downloads, hooks)]
+    cases = [case for case in cases if not sys.argv[3:] or case[0].__name__ in sys.argv[3:]]
     with ThreadPoolExecutor(3) as pool:
-        return int(not all(list(pool.map(lambda case: attempt(*case), [*cases, (definitions,), (downloads,), (hooks,)]))))
+        return int(not all(list(pool.map(lambda case: attempt(*case), cases))))
 
 
 if __name__ == "__main__":

@@ -50,11 +50,11 @@ def play_all(repo, passes):
         edit(old, new)
         expect("Do not merge:", reason)
     expect("May merge:", "not gated", UNGATED)
-    repo.labels = ["urgent", "hagen-accept-risk"]
+    repo.forge.labels = ["urgent", "hagen-accept-risk"]
     expect("May merge, because the label `hagen-accept-risk`", "now fails")
     edit("min: 6", "min: 3", render=False)
     expect("Do not merge:", "does not match")
-    repo.labels = []
+    repo.forge.labels = []
     for old, new in HARMLESS[:count]:
         edit(old, new)
         expect("May merge:", "no objective regresses")
