@@ -168,10 +168,14 @@ fn a_credential_in_an_edited_file_is_in_no_log_and_no_comment() {
     for command in [
         RENDER,
         &format!("{RENDER} --check --diff"),
-        "diff ha/blueprint.yaml --against ha/out --format markdown",
+        "diff ha/blueprint.yaml --against ha/out",
     ] {
         shell.run(command).prints("-mine").prints("(secret ").lacks("c4nary");
     }
+
+    // The comment only names a changed README.
+    let comment = shell.run("diff ha/blueprint.yaml --against ha/out --format markdown");
+    comment.prints("`README.md`").lacks("-mine").lacks("c4nary");
 }
 
 #[test]
