@@ -101,7 +101,11 @@ pub(crate) fn all_texts(node: &Node) -> Vec<&str> {
 
 /// Shortens a program's error output to its cause, without the objects, patches and values that it may quote.
 pub(crate) fn summarize_error(errors: &str, mask: &SecretMask) -> String {
-    // Some builds of kubectl log the error behind a time and a process id.
+    // Some builds of kubectl log the error behind a time and a process id. They indent a longer error with tabs.
+    let errors = match errors.split_once(" err=<\n\t") {
+        Some((_, block)) => block.replace("\n\t", "\n"),
+        None => errors.to_owned(),
+    };
     let start = ["Error: ", "error: ", " err=\""]
         .iter()
         .filter_map(|mark| Some(errors.find(mark)? + mark.len()))
@@ -132,4 +136,16 @@ pub(crate) fn summarize_error(errors: &str, mask: &SecretMask) -> String {
         text.replace_range(..cut, "…");
     }
     text.replace(char::is_control, " ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{SecretMask, summarize_error};
+
+    #[test]
+    fn a_logged_error_of_several_lines_keeps_its_cause_and_loses_its_time() {
+        let log = "E0102 03:04:05.6 78 run.go:72] \"command failed\" err=<\n\tyaml: errors:\n\t  line 8: no map\n >\n";
+        let summary = summarize_error(log, &SecretMask(None));
+        assert_eq!(summary, "yaml: errors: line 8: no map");
+    }
 }
