@@ -85,6 +85,7 @@ pub(super) fn collect_prerequisites(blueprint: &Blueprint) -> Vec<Prerequisite> 
         (Layer::Cluster, super::migration::source_prerequisites(blueprint)),
         (Layer::Cluster, load_balancer_entries(blueprint)),
         (Layer::Infrastructure, network_entries(blueprint)),
+        (Layer::Infrastructure, private_endpoint_entries(blueprint)),
         (Layer::Infrastructure, public_names(blueprint).into_iter().collect()),
         (Layer::Authority, postgres_certificates(blueprint)),
         (Layer::Authority, certificates_of_hosts(blueprint)),
@@ -407,6 +408,28 @@ fn network_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
         })
     };
     blueprint.postgres_on_kubernetes().filter_map(describe).collect()
+}
+
+/// Each cloud has its own annotation for an internal load balancer, so hagen can set it only if it knows the provider.
+fn private_endpoint_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
+    let mut entries = Vec::new();
+    for cluster in blueprint.postgres_on_kubernetes() {
+        let regions = region_names(blueprint, |region| {
+            region.spec.provider == raw::Provider::Other && endpoint_addresses(cluster, region).next().is_some()
+        });
+        if regions.is_empty() {
+            continue;
+        }
+        let text = format!(
+            "Private addresses for the LoadBalancer Services of PostgreSQL {} in {}. Most clouds publish such a \
+             Service on the internet. On AWS, Google Cloud or Azure, set the region's provider in the blueprint, so \
+             that hagen requests an internal load balancer. Elsewhere, patch the Services or use a firewall.",
+            cluster.name,
+            regions.join(" and ")
+        );
+        entries.push((endpoints_field(cluster), regions, text));
+    }
+    entries
 }
 
 /// Volumes that services mount, and objects that adopted workloads reference.

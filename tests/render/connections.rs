@@ -6,7 +6,7 @@ use hagen::blueprint::load::{Input, parse};
 use hagen::plan::{Component, Flow, Peer, Plan, RegionPlan, Runs};
 use serde_json::{Value, json};
 
-use crate::support::load_blueprint;
+use crate::support::{Shell, load_blueprint};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const OUTSIDE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/blueprints/network/outside.yaml");
@@ -130,4 +130,23 @@ fn only_a_store_without_keys_and_identity_asks_for_a_role() {
         roles.map(|needed| needed.origin.to_string()).collect::<Vec<_>>(),
         ["backup.bare"]
     );
+}
+
+#[test]
+fn the_readme_warns_of_a_database_load_balancer_that_is_not_marked_as_internal() {
+    let blueprint = include_str!("../conformance/blueprints/own/cloudnative-pg.yaml");
+    for (provider, is_internal) in [("aws", true), ("other", false)] {
+        let overlay = format!("regions: {{west: {{provider: {provider}}}}}");
+        let shell = Shell::with_overlay(blueprint, &overlay).render();
+
+        let service = shell.object("out/west", "Service", "postgres-main-endpoint");
+        let scheme = &service["metadata"]["annotations"]["service.beta.kubernetes.io/aws-load-balancer-scheme"];
+        assert_eq!(scheme == "internal", is_internal);
+
+        let readme = shell.read("out/README.md");
+        assert_eq!(
+            readme.contains("LoadBalancer Services of PostgreSQL main in west."),
+            !is_internal
+        );
+    }
 }

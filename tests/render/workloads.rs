@@ -325,3 +325,24 @@ fn staging_must_not_inherit_the_reader_of_production() {
         .exits(1)
         .prints("use the same database: reader.example.com");
 }
+
+#[test]
+fn the_readme_waits_for_each_rendered_workload_by_its_kind() {
+    let shell = Shell::new();
+    shell.write("dump.yaml", include_str!("../../examples/running-cluster/cluster.yaml"));
+    shell.run("import dump.yaml -o b.yaml").exits(0);
+    let imported = shell.read("b.yaml");
+
+    let readme = shell.render().read("out/README.md");
+    assert!(
+        readme.contains("deployment/web") && readme.contains("statefulset/db"),
+        "{readme}"
+    );
+
+    let unmanaged = "services: {db: {adopted: {unmanaged: StatefulSet db}}}";
+    let readme = Shell::with_overlay(&imported, unmanaged).render().read("out/README.md");
+    assert!(
+        !readme.contains("deployment/db") && !readme.contains("statefulset/db"),
+        "{readme}"
+    );
+}

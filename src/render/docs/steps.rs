@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::blueprint::{Blueprint, Postgres, PostgresRole, PostgresRuntime, Redis, Region, names, raw};
+use crate::blueprint::{Blueprint, Postgres, PostgresRole, PostgresRuntime, Redis, Region, Service, names, raw};
 use crate::plan::platform;
 use crate::plan::{Kind, Plan, RegionPlan, Runs};
 use crate::render::Job;
@@ -25,6 +25,18 @@ impl KubernetesSteps {
     pub(super) fn needs_manual_rollout(&self) -> bool {
         !self.postgres.is_empty() || !self.redis.is_empty()
     }
+}
+
+/// The kind of a service's workload, as kubectl names it. An apply does not roll out a workload that is not rendered.
+fn rollout_controller(service: &Service) -> Option<&'static str> {
+    if service.unmanaged_object().is_some() {
+        return None;
+    }
+    Some(match service.spec.adopted.as_ref().map(|adopted| adopted.kind) {
+        None | Some(raw::WorkloadKind::Deployment) => "deployment",
+        Some(raw::WorkloadKind::StatefulSet) => "statefulset",
+        Some(raw::WorkloadKind::DaemonSet) => "daemonset",
+    })
 }
 
 #[derive(Serialize)]
@@ -161,7 +173,11 @@ impl RegionCommands<'_> {
                 }
                 Kind::Router => rollout(format!("router of PostgreSQL {name}"), "deployment"),
                 Kind::Pool => rollout(format!("pool of PostgreSQL {name}"), "deployment"),
-                Kind::Service => rollout(format!("service {name}"), "deployment"),
+                Kind::Service => {
+                    if let Some(controller) = self.blueprint.service(name).and_then(rollout_controller) {
+                        rollout(format!("service {name}"), controller);
+                    }
+                }
                 Kind::Member => self
                     .blueprint
                     .postgres(name)
