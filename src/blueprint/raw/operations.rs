@@ -93,7 +93,8 @@ impl Default for Operations {
 #[schemars(extend("examples" = [{"regionFailover": "5m"}]))]
 pub struct Decision {
     /// The time to decide on a region failover, or `automatic`.
-    /// With `automatic`, `hagen recover run` fails over from an unreachable region without asking.
+    /// With `automatic`, `hagen recover run` fails over from an unreachable region without asking, if a standby on
+    /// Kubernetes confirms the loss and no evidence speaks against a promotion.
     /// The time then counts as 0s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>")]
