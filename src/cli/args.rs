@@ -271,7 +271,7 @@ pub enum RulesFormat {
     /// A table.
     #[default]
     Human,
-    /// The content of docs/rules.md.
+    /// Every rule with its description, on one page.
     Markdown,
     /// One JSON document.
     Json,

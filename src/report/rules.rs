@@ -62,11 +62,12 @@ pub fn explain_elsewhere(group: Group, entry: &Elsewhere) -> String {
     out
 }
 
-/// docs/rules.md.
+/// Every rule with its description. The manual splits this text by family.
 pub fn page() -> String {
     let mut out = String::from(
-        "# Rules\n\nThese are the rules of `hagen check`. `hagen rules --format markdown` generates this page from \
-         the head of each rule's file.\n\nAn id below 101 matches an `R-…` id that `hagen explain` understands \
+        "# Rules\n\nThese are the rules of `hagen check`. This page is generated from the head of each rule's \
+         file.\n`hagen rules --format markdown` prints all descriptions on one page.\
+         \n\nAn id below 101 matches an `R-…` id that `hagen explain` understands \
          (R-PG-32 is `PG032`). An id is never reused. Change a\nlevel with `policy.levels` or `--level ID=LEVEL`.\n\n\
          A waiver accepts a finding for a limited time. Add it as an entry in `policy.waive`, or as a comment in \
          the blueprint or in a\nhand-written file. Every part is required. After the date `until`, the finding counts \

@@ -13,7 +13,6 @@ use hagen::diagnostics::{Diagnostic, Level, Place};
 use hagen::document::{Document, Node, NodeKind, Span, edit};
 use hagen::loading::load;
 use hagen::render::{ArtifactKind, Engine, Selection, render};
-use hagen::report;
 use hagen::rules::{self, Check, Group, HEADINGS, Rule};
 use hagen::scan::FileSet;
 
@@ -262,12 +261,6 @@ fn the_catalogue_is_whole() {
         let name = entry.file_name().to_string_lossy().into_owned();
         assert!(ids.contains(name.as_str()), "tests/rules/{name} is for no rule");
     }
-}
-
-#[test]
-fn the_page_of_rules_is_what_the_rules_say() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/rules.md");
-    assert_snapshot(&path, &report::rules::page());
 }
 
 /// Runs every file rule on the rendered trees of the shipped blueprints.

@@ -1,20 +1,11 @@
 //! The README and the pages under `docs/` match the program. `HAGEN_BLESS=1` rewrites the output that they quote.
 
-use std::path::{Path, PathBuf};
-
 use hagen::blueprint::load::{Input, parse};
 use hagen::render::{Engine, Selection, render};
 use hagen::report::{Format, Look, Section};
 
+use super::pages::{manual_pages, read, root};
 use crate::support::{Shell, blueprint};
-
-fn path(page: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(page)
-}
-
-fn read(page: &str) -> String {
-    std::fs::read_to_string(path(page)).unwrap()
-}
 
 /// The contents of the fenced blocks, each with its language.
 fn blocks(text: &str) -> Vec<(&str, &str)> {
@@ -36,7 +27,7 @@ fn assert_quotes(page: &str, marker: &str, output: &str) {
     let output = output.trim_end();
     assert!(output.contains(marker), "{output}");
     if quoted != output && crate::support::is_blessing() {
-        std::fs::write(path(page), text.replacen(quoted, output, 1)).unwrap();
+        std::fs::write(root().join(page), text.replacen(quoted, output, 1)).unwrap();
     } else {
         assert_eq!(quoted, output, "{page} is stale: `just bless` rewrites it");
     }
@@ -100,12 +91,7 @@ fn the_excerpt_of_an_error_is_the_real_output() {
 
 #[test]
 fn the_commands_of_the_pages_succeed_on_the_starter_blueprint() {
-    for page in [
-        "docs/blueprint.md",
-        "docs/check.md",
-        "docs/render.md",
-        "docs/commands.md",
-    ] {
+    for page in ["docs/blueprint.md", "docs/render.md", "docs/commands.md"] {
         let text = read(page);
         let commands: Vec<&str> = blocks(&text)
             .into_iter()
@@ -139,14 +125,11 @@ fn the_documented_settings_are_in_the_rendered_files() {
     }
 }
 
+/// mdBook leaves out a page that the navigation does not list.
 #[test]
-fn the_index_links_to_every_page() {
-    assert!(read("README.md").contains("](docs/README.md)"));
-    let index = read("docs/README.md");
-    for entry in std::fs::read_dir(path("docs")).unwrap() {
-        let name = entry.unwrap().file_name().into_string().unwrap();
-        if name.ends_with(".md") && name != "README.md" {
-            assert!(index.contains(&format!("]({name})")), "the index lacks {name}");
-        }
-    }
+fn the_navigation_lists_every_page() {
+    let navigation = read("docs/SUMMARY.md");
+    let mut missing = manual_pages();
+    missing.retain(|page| !navigation.contains(&format!("]({})", page.trim_start_matches("docs/"))));
+    assert_eq!(missing, ["docs/SUMMARY.md"]);
 }

@@ -60,7 +60,7 @@ fn innermost<'a>(path: &str, field: &'a Value) -> (String, &'a Value) {
 }
 
 /// Fits text into a table cell. Outside of code, `<` would open an HTML tag.
-fn cell(text: &str) -> String {
+pub(super) fn cell(text: &str) -> String {
     let line = text
         .split_whitespace()
         .collect::<Vec<_>>()

@@ -34,10 +34,14 @@ pub struct Shell {
 }
 
 impl Shell {
-    pub fn new() -> Self {
-        let shell = Self {
+    pub fn empty() -> Self {
+        Self {
             directory: TempDir::new().unwrap(),
-        };
+        }
+    }
+
+    pub fn new() -> Self {
+        let shell = Self::empty();
         let minimal = include_str!("../conformance/blueprints/patroni-minimal.yaml");
         shell.write("good.yaml", minimal);
         shell.write("warns.yaml", include_str!("../cli/warns.yaml"));

@@ -182,8 +182,8 @@ pub struct Run {
     /// Run every check and try every credential, and change nothing.
     #[arg(long, conflicts_with_all = ["take_over", "wait", "until", "phase"])]
     pub dry_run: bool,
-    /// Run the plan as an exercise. This really stops the region, so the blueprint must set `operations.recovery.allowDrills`.
-    /// A restore drill only restores a copy, and a migration drill only rehearses. Neither needs that setting.
+    /// Run the plan as an exercise. A restore then ends without replacing production, and a migration only rehearses.
+    /// A plan for a region really stops that region, so the blueprint must set `operations.recovery.allowDrills`.
     #[arg(long)]
     pub drill: bool,
     /// Take the recovery over from another engineer who is running it now.
