@@ -19,7 +19,7 @@ use crate::scan::containers::WorkloadPod;
 const HELM_HANDOVER: &str = "Helm manages it, and its next upgrade undoes what you apply. Helm deletes whatever leaves \
     a release, including Secrets and PVCs. Annotate the objects with `helm.sh/resource-policy=keep` before such an \
     upgrade, and never run `helm uninstall`: it deletes them even with this annotation, unless the chart itself sets \
-    it. Follow \"Taking over from Helm\" in hagen's docs/import.md.";
+    it. Follow \"Taking over from Helm\" in hagen's docs/guides/take-over-cloudnative-pg.md.";
 
 pub(super) const KEPT_SCHEDULE: &str =
     "`adopted.spec.schedule` keeps the original schedule and takes precedence. Remove it when you change the time.";

@@ -202,11 +202,13 @@ finish() {
 
 # Each block of the handover from Helm becomes a script, so a test runs the very text that users read.
 write_handover_scripts() {
-    awk 'BEGIN { split("protect whole part apply", names) }
-        /^## / { inside = ($0 == "## Taking over from Helm") }
+    local guide=docs/guides/take-over-cloudnative-pg.md
+    # Steps 4 to 6 share one script. Of a session, only the commands and their continued lines are kept.
+    awk 'BEGIN { split("protect whole part apply apply apply apply", names) }
+        /^##+ / { inside = /^(### Taking over from Helm|## [456]\. )/ }
         /^```$/ { file = "" }
-        file { print > file }
-        inside && /^```sh$/ { file = names[++count] ".sh" }
-        END { exit count != 4 }' "$ROOT/docs/import.md" || die "the handover in docs/import.md no longer has four blocks"
+        file && (plain || continued || sub(/^\$ /, "")) { print > file; continued = /\\$/ }
+        inside && /^```./ { file = names[++count] ".sh"; plain = ($0 == "```sh") }
+        END { exit count != 7 }' "$ROOT/$guide" || die "the handover in $guide no longer has seven blocks"
 }
 documented() { local block; for block; do bash -euo pipefail "$block.sh" || return 1; done; }

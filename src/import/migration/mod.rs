@@ -38,7 +38,7 @@ const HEADER: [&str; 5] = [
     "1. Replace each value in angle brackets, check each ASSUMED comment, and do what the other comments say.",
     "2. Name this file after the blueprint in every command. Run `hagen check` and `hagen diff`, render, and apply.",
     "   The clients restart, and still use the source for as long as `migrateFrom` is set.",
-    "3. Run `hagen recover plan` with `--migrate postgres.NAME`. docs/migration.md describes the run.",
+    "3. Run `hagen recover plan` with `--migrate postgres.NAME`, as in docs/guides/migrate-from-bitnami.md.",
 ];
 
 #[derive(Default)]

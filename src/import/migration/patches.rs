@@ -128,7 +128,8 @@ impl ClientPatch {
         if former.is_some_and(|it| it["valueFrom"].is_set() != (value["text"] == "{password}")) {
             self.note(
                 "First apply the blueprint without this overlay, and end the former field manager's ownership, as in \
-                 docs/import.md. Otherwise the API server refuses a variable with both `value` and `valueFrom`."
+                 docs/guides/migrate-from-bitnami.md. Otherwise the API server refuses a variable with both \
+                 `value` and `valueFrom`."
                     .to_owned(),
             );
         }

@@ -14,7 +14,8 @@ use crate::diff::{Risk, RiskRating};
 use crate::kubernetes::tree::ObjectTree;
 
 const PLUGIN_ADVICE: &str = "before you apply, install the Barman Cloud plugin and transfer `spec.backup` to hagen's \
-    field manager (docs/existing-databases.md); afterwards, set `method: plugin` in any further ScheduledBackup";
+    field manager (docs/guides/take-over-cloudnative-pg.md); afterwards, set `method: plugin` in any further \
+    ScheduledBackup";
 
 pub(in crate::diff) struct ClusterArchive<'a> {
     /// The name of its ObjectStore; `None` for the built-in Barman.

@@ -135,8 +135,8 @@ impl ClusterTakeover {
              primary restarts without a switchover.",
         );
         self.warn(
-            "Before that apply, run the `kubectl patch` in docs/existing-databases.md, which lets hagen remove \
-             `backup.barmanObjectStore`. Do not remove the field yourself: the operator would discard WAL.",
+            "Before that apply, run the `kubectl patch` in docs/guides/take-over-cloudnative-pg.md, which lets hagen \
+             remove `backup.barmanObjectStore`. Do not remove the field yourself: the operator would discard WAL.",
         );
 
         let server = configuration.shift_remove("serverName");

@@ -24,7 +24,7 @@ use takeover::ClusterTakeover;
 /// What the user must know about every takeover.
 const ADVICE: [&str; 2] = [
     "Deleting a Cluster deletes its volumes. Before you remove a Cluster, ObjectStore or ScheduledBackup from Helm, \
-     Flux or Argo CD, stop that tool from deleting it: follow \"Handing over a Cluster\" in docs/import.md. Never run \
+     Flux or Argo CD, stop that tool from deleting it: follow docs/guides/take-over-cloudnative-pg.md. Never run \
      `helm uninstall`.",
     "To get the database alerts, add `monitoring: {runbooks: URL}`, with the address at which you publish the rendered \
      runbooks.",

@@ -448,6 +448,43 @@ def gate(kind):
     pull_requests.play_all(Repository(kind, files), passes)
 
 
+def guide_blocks(language):
+    """The fenced blocks of one language in the guide to the gate."""
+    page = (ROOT / "docs/guides/gate-pull-requests.md").read_text()
+    return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", page)
+
+
+def guide():
+    """the guide shows the example pipelines without bots; they run its archive and write the comments that it quotes"""
+    github = load(CI / "github.yml")
+    gitlab = load(CI / "gitlab.yml")
+    action_inputs = github["jobs"]["hagen"]["steps"][-1]["with"]
+    del action_inputs["bots"], action_inputs["push-token"], gitlab["include"][0]["inputs"]["bots"]
+    shown = [yaml.safe_load(block) for block in guide_blocks("yaml")]
+    assert github in shown, "the guide's workflow differs from examples/ci/github.yml"
+    assert gitlab in shown, "the guide's job differs from examples/ci/gitlab.yml"
+
+    directory = Path(tempfile.mkdtemp(dir=WORK))
+    (directory / "examples").symlink_to(ROOT / "examples")
+    # As in LIGHT, the packed hagen only calls the real binary.
+    (directory / "hagen").write_text(f'#!/bin/sh\nexec "{HAGEN}" "$@"\n')
+    (directory / "hagen").chmod(0o755)
+    (pack,) = guide_blocks("sh")
+    run(directory, "env", f"PATH={directory}:{ENV['PATH']}", "sh", "-ec", pack.replace("x86_64", platform.machine()))
+
+    sample = ROOT / "examples/guides/gate-pull-requests/k8s"
+    files = {f"k8s/{path.name}": path.read_text() for path in sample.iterdir()}
+    files[".hagen.yaml"] = guide_blocks("yaml")[0]
+    stopped, accepted = guide_blocks("markdown")
+    for kind in "github", "gitlab":
+        repo = Repository(kind, files)
+        repo.forge.assets = {path.name: path.read_bytes() for path in (directory / f"v{VERSION}").iterdir()}
+        repo.commit({"k8s/db.yaml": None})
+        answers(repo.play({"bots": ""}), "Do not merge:", stopped.strip())
+        repo.forge.labels = ["hagen-accept-risk"]
+        answers(repo.play({"bots": ""}), "May merge", accepted.strip())
+
+
 def attempt(case, *kind):
     """Prints one line for a case, as lib.sh does."""
     what = ": ".join([*kind, case.__doc__])
@@ -465,7 +502,7 @@ def main():
         return 1
     on_both = gate, bots, one_comment, by_inputs, by_hand, deleted_database, bumps
     cases = [(case, kind) for case in on_both for kind in ("github", "gitlab")]
-    cases += [(case,) for case in (beside_blueprint, own_jobs, definitions, downloads, hooks)]
+    cases += [(case,) for case in (beside_blueprint, own_jobs, definitions, downloads, hooks, guide)]
     cases = [case for case in cases if not sys.argv[3:] or case[0].__name__ in sys.argv[3:]]
     with ThreadPoolExecutor(3) as pool:
         return int(not all(list(pool.map(lambda case: attempt(*case), cases))))

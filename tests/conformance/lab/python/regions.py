@@ -38,7 +38,7 @@ from postgres import GO, Failure, patroni_bin, say, wait
 # The regions, each with the AWS region in the name of its load balancer.
 REGIONS = {"east": "us-east-1", "west": "eu-west-1", "south": "us-west-2"}
 # What the blueprint says. Its name is also that of the namespace, the database and the database's user.
-SYSTEM, POSTGRES, VERSION, SERVICE = "recover", "postgres-main", "15", "shop"
+SYSTEM, POSTGRES, VERSION, SERVICE = os.environ.get("HAGEN_LAB_SYSTEM", "recover"), "postgres-main", "15", "shop"
 ZONE, ZONE_ID, PUBLIC, HEALTH = "example.com", "Z0931127EXAMPLE", "shop.example.com", "/ready"
 PATIENCE = 420
 # An address that swallows packets.

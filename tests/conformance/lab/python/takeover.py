@@ -118,7 +118,7 @@ def take_over(me):
 
 
 def back_up(region, name):
-    spec = {"cluster": {"name": CLUSTER}, "method": "plugin", "pluginConfiguration": {"name": PLUGIN}}
+    spec = {"cluster": {"name": region.postgres}, "method": "plugin", "pluginConfiguration": {"name": PLUGIN}}
     backup = {"apiVersion": "postgresql.cnpg.io/v1", "kind": "Backup", "metadata": {"name": name}, "spec": spec}
     region.kubectl("create", "--filename=-", given=json.dumps(backup))
     wait(f"the backup {name} completes", PATIENCE, lambda: region.backups()[name] == "completed")
@@ -147,7 +147,7 @@ def mark_moment(me):
 
 
 def plan_restore(me, moment, directory):
-    me.plan(f"--restore postgres.{CLUSTER} --at '{moment}'", directory)
+    me.plan(f"--restore postgres.{me.east.postgres} --at '{moment}'", directory)
 
 
 def restore_copy(me):

@@ -17,10 +17,14 @@ RELEASE = "shop"
 LASTING_KINDS = "clusters.postgresql.cnpg.io,scheduledbackups,backups,deployments,services,pvc,secrets"
 
 
-def install_release(me):
+def provide_helm(me):
     (me.lab.bin / "helm").symlink_to(run("bash", "-c", '. "$0"; printf %s "$HELM_DIR/${HELM_VERSIONS%% *}/bin/helm"', LAB.parent / "lib.sh"))
     # The manual's commands use the current context.
     me.type("kubectl config use-context lab-east")
+
+
+def install_release(me):
+    provide_helm(me)
     me.type(f"helm install {RELEASE} {takeover.EXISTING}/chart --namespace {SYSTEM} && kubectl apply --filename=manifests/shop.yaml")
 
 
@@ -33,11 +37,10 @@ def rate_the_change(me):
 
 def paste_handover(me, *names):
     """Runs blocks of the manual, with the lab's namespace and region."""
-    manual = (LAB.parents[2] / "docs/import.md").read_text(encoding="utf-8")
-    section = re.search(r"^## Taking over from Helm\n(.*?)^## ", manual, re.DOTALL | re.MULTILINE)[1]
-    blocks = dict(zip(("protect", "whole", "part", "apply"), re.findall(r"```sh\n(.*?)```", section, re.DOTALL), strict=True))
+    me.type(f". {LAB.parent}/lib.sh; write_handover_scripts")
     for name in names:
-        commands = blocks[name].replace("-n shop", f"-n {SYSTEM}").replace("out/main", "out/east").replace("blueprint.yaml", " ".join(me.files))
+        block = (me.home / f"{name}.sh").read_text(encoding="utf-8")
+        commands = block.replace("-n shop", f"-n {SYSTEM}").replace("out/main", "out/east").replace("blueprint.yaml", " ".join(me.files))
         me.type(f"set -euo pipefail\n{commands}")
 
 
@@ -49,7 +52,7 @@ def leave_helm(me):
 def hand_over_the_archiver(me):
     """An apply removes only the fields that hagen owns, and the operator refuses a Cluster with both archivers."""
     me.type(f"{takeover.APPLY} --dry-run=server", 1, "Cannot enable a WAL archiver plugin")
-    manual = (LAB.parents[2] / "docs/existing-databases.md").read_text(encoding="utf-8")
+    manual = (LAB.parents[2] / "docs/guides/take-over-cloudnative-pg.md").read_text(encoding="utf-8")
     (block,) = [block for block in re.findall(r"```sh\n(.*?)```", manual, re.DOTALL) if "f:barmanObjectStore" in block]
     me.type(block.replace("shop-db", CLUSTER).replace("-n shop", f"-n {SYSTEM}"))
 
