@@ -10,6 +10,10 @@ test:
     cargo test
     ./tests/run
 
+# The manual as a site, in target/site. It fails on a broken link. Only the first run needs a network.
+docs:
+    .github/site/build
+
 # The release archive and the wheel, in dist/.
 dist *target:
     .github/release/build {{target}}
@@ -18,7 +22,7 @@ dist *target:
 bench:
     ./benches/run
 
-# Writes the generated files anew: the schemas, the pages of facts and of rules, the expected trees of the examples.
+# Writes the generated files anew: the schemas, the reference pages, the output in the manual and that of the examples.
 bless:
     # hagen embeds the schema, so it comes first.
     HAGEN_BLESS=1 cargo test --quiet --test hagen -- the_schema_that_editors_read
