@@ -145,7 +145,7 @@ mod tests {
     #[test]
     fn a_logged_error_of_several_lines_keeps_its_cause_and_loses_its_time() {
         let log = "E0102 03:04:05.6 78 run.go:72] \"command failed\" err=<\n\tyaml: errors:\n\t  line 8: no map\n >\n";
-        let summary = summarize_error(log, &SecretMask(None));
+        let summary = summarize_error(log, &SecretMask::new(std::iter::empty()));
         assert_eq!(summary, "yaml: errors: line 8: no map");
     }
 }
