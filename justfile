@@ -5,6 +5,10 @@ ready:
     .ci/quick
     cargo test
 
+# The tests in tests/ whose names contain one of these words. It leaves out the unit tests, which need a build of their own.
+one +names:
+    cargo test --test hagen -- {{names}}
+
 # The tests, then the real programs on what hagen renders.
 test:
     cargo test
