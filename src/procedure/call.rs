@@ -189,6 +189,18 @@ pub(crate) struct StepCheck {
 }
 
 impl StepCheck {
+    /// Identifies the check in an approval. It derives from what the check runs and expects, so that an approval
+    /// outlasts a new wording, and never covers another question.
+    #[cfg(feature = "live")]
+    pub(crate) fn id(&self) -> String {
+        let identity = serde_json::json!([
+            self.ask.shell_line(),
+            self.other.as_ref().map(CommandCall::shell_line),
+            self.expect
+        ]);
+        format!("check/{}", &crate::write::digest(identity.to_string().as_bytes())[..12])
+    }
+
     pub(crate) fn compared_with(self, other: CommandCall) -> Self {
         Self {
             other: Some(other),
@@ -284,31 +296,4 @@ pub(crate) enum Members {
     /// None that answers takes writes or holds another database than the other cluster.
     #[serde(rename = "noStranger")]
     NoSecondDatabase,
-}
-
-/// Phrases in the descriptions of checks that journals and scripts compare, each with the wording that users see.
-const DISPLAYED_PHRASES: [(&str, &str); 11] = [
-    ("the cluster holds no", "the cluster has no"),
-    ("every data check holds", "every data check passes"),
-    ("holds the tree of", "contains the rendered output of"),
-    ("the archive reaches the present", "the latest WAL is archived"),
-    ("the archive can undo", "the archive has the WAL to roll back"),
-    ("no member is writable", "no instance is writable"),
-    ("no member that streams", "no instance that streams"),
-    ("no ready member", "no ready instance"),
-    ("on every member", "on every instance"),
-    ("on any member", "on any instance"),
-    ("the members run in", "the instances run in"),
-];
-
-/// The description of a check as users see it.
-///
-/// An approval in the journal identifies a check by its description. Rewording the description itself would void the
-/// approval for an engineer who plans again with a newer hagen during a recovery.
-pub(crate) fn display_check(description: &str) -> String {
-    let mut text = description.to_owned();
-    for (stored, displayed) in DISPLAYED_PHRASES {
-        text = text.replace(stored, displayed);
-    }
-    text
 }

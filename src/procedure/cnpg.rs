@@ -57,7 +57,7 @@ pub(crate) fn await_restart_step(here: CnpgDatabase<'_>) -> RecoveryStep {
         [
             mode.into_check(
                 Expect::PrintsNot("always".into()),
-                "`archive_mode` is no longer `always` on any member",
+                "`archive_mode` is no longer `always` on any instance",
             ),
             phase,
         ]

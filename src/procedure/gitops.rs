@@ -106,7 +106,8 @@ pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck;
         .into_check(
             Expect::Same,
             format!(
-                "{path} on origin/{branch} holds the tree of the stage \"{name}\", so both commands print the same"
+                "{path} on origin/{branch} contains the rendered output of the stage \"{name}\", so both commands \
+                 print the same"
             ),
         )
         .compared_with(CommandCall::new(&[

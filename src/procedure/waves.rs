@@ -204,7 +204,7 @@ pub(crate) fn database_selector(cluster: &Postgres) -> String {
 }
 
 pub(crate) fn has_no_volumes(site: &RecoverySite, selector: &str) -> StepCheck {
-    let description = "the cluster holds no PostgreSQL data of this system, and the command prints nothing";
+    let description = "the cluster has no PostgreSQL data of this system, and the command prints nothing";
     let command = site.kubectl(&["get", "persistentvolumeclaims", selector, "--output=name"]);
     command
         .into_check(Expect::Prints(String::new()), description)

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+#[cfg(feature = "live")]
+use super::approved::{ApprovalItem, reword_stored};
 use super::saved::SavedPlan;
 use crate::procedure::guided::GuidedScript;
 use crate::procedure::step::{Mark, Phase, RecoveryStep};
@@ -58,12 +60,38 @@ pub(crate) struct JournalEntry {
     /// The checks that do not hold, or that an approval overrules.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub checks: Vec<String>,
+    /// The id of each of `checks`, in the same order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ids: Vec<Option<String>>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub values: BTreeMap<String, String>,
     pub run: String,
     /// After the failover: the new region of the plan.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new: Option<String>,
+}
+
+#[cfg(feature = "live")]
+impl JournalEntry {
+    /// The checks with their ids.
+    pub(crate) fn items(&self) -> Vec<ApprovalItem> {
+        let to_item = |(index, text): (usize, &String)| match self.ids.get(index) {
+            Some(id) => ApprovalItem {
+                id: id.clone(),
+                text: text.clone(),
+            },
+            None => ApprovalItem::of_evidence(reword_stored(text)),
+        };
+        self.checks.iter().enumerate().map(to_item).collect()
+    }
+
+    pub(crate) fn with_items(self, items: &[ApprovalItem]) -> Self {
+        Self {
+            checks: items.iter().map(|item| item.text.clone()).collect(),
+            ids: items.iter().map(|item| item.id.clone()).collect(),
+            ..self
+        }
+    }
 }
 
 /// Skips lines that a crash truncated. The checks recover that state from the live system.

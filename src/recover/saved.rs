@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::bail;
 use serde::{Deserialize, Serialize};
 
+use super::approved::reword_stored;
 use crate::blueprint::version::VERSION;
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::{Procedure, watched};
@@ -63,14 +64,15 @@ impl SavedPlan {
         if saved.format == 1 {
             saved.procedure.databases = watched::derive_from_checks(&saved.procedure);
         }
-        // Plans before 0.4.0 let a check pass although one of its programs had failed.
         for check in saved
             .procedure
             .steps
             .iter_mut()
             .flat_map(|step| step.before.iter_mut().chain(&mut step.after))
         {
+            // Plans before 0.4.0 let a check pass although one of its programs had failed.
             check.ask = std::mem::take(&mut check.ask).with_strict_shell();
+            check.description = reword_stored(&check.description);
         }
         Ok(saved)
     }

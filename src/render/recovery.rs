@@ -9,7 +9,7 @@ use crate::blueprint::units::Duration;
 use crate::diagnostics::facts::without_fact_ids;
 use crate::path;
 use crate::plan::Plan;
-use crate::procedure::call::{CommandCall, StepCheck, display_check};
+use crate::procedure::call::{CommandCall, StepCheck};
 use crate::procedure::forecast::{ForecastFigure, StoreForecast};
 use crate::procedure::intent::{Intent, NewRegion, RecoveryStage, RestoreTarget};
 use crate::procedure::restore::restores_itself;
@@ -359,7 +359,7 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
             .to_owned()
     };
     let check = |when: &str, check: &StepCheck| CommandBlock {
-        description: format!("{when} {}:", display_check(&check.description)),
+        description: format!("{when} {}:", check.description),
         commands: check
             .other
             .iter()

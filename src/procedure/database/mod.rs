@@ -152,13 +152,13 @@ impl<'a> SiteDatabase<'a> {
     }
 
     pub(crate) fn check_standby(self, answers: usize) -> StepCheck {
-        self.check_members(Members::StandBy(answers), "runs, and no member is writable")
+        self.check_members(Members::StandBy(answers), "runs, and no instance is writable")
     }
 
     pub(crate) fn is_cut_off(self, from: Self) -> StepCheck {
         self.check_members(
             Members::CutOff(from.endpoint()),
-            &format!("has no member that streams from {}", from.endpoint()),
+            &format!("has no instance that streams from {}", from.endpoint()),
         )
     }
 
@@ -172,7 +172,7 @@ impl<'a> SiteDatabase<'a> {
     }
 
     pub(crate) fn has_caught_up(self, with: Self) -> StepCheck {
-        let statement = format!("has reached the position of {} on every member", with.site.region);
+        let statement = format!("has reached the position of {} on every instance", with.site.region);
         self.check_members(Members::CaughtUp(self.member_count()), &statement)
             .compared_with(with.member_status())
             .check_once()
@@ -337,7 +337,7 @@ impl<'a> SiteDatabase<'a> {
         let set = format!("statefulset/{}", self.cluster.object());
         let timeout = format!("--request-timeout={SILENCE}s");
         let (command, state) = match self.as_cnpg() {
-            Some(cnpg) => (cnpg.fence_state(), "is fenced and has no ready member"),
+            Some(cnpg) => (cnpg.fence_state(), "is fenced and has no ready instance"),
             None => (
                 self.site
                     .kubectl(&["get", &set, "--ignore-not-found", &timeout, output]),

@@ -31,7 +31,7 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
     let flush = steps
         .scripted(StepKind::RestoreFlush, "flush", "Archive the latest WAL")
         .unless(is_database_gone())
-        .after([has_fact("flushed", "the archive reaches the present").overrulable()])
+        .after([has_fact("flushed", "the latest WAL is archived").overrulable()])
         .with_undo(script_command(&["end"]))
         .cause("Repair WAL archiving. Until then, you can restore only the writes that are already archived.");
     steps.add_timed(RestoreWork::Flush, flush);

@@ -100,7 +100,7 @@ fn stop_writes(steps: &mut RestoreSteps<'_, '_>) {
             "Archive the final WAL, so that the replacement can be rolled back",
         )
         .unless(is_database_gone())
-        .after([has_fact("undo", "the archive can undo the replacement").overrulable()])
+        .after([has_fact("undo", "the archive has the WAL to roll back the replacement").overrulable()])
         .with_undo(script_command(&["cancel"]))
         .cause("If you continue without archiving the final WAL, the last writes exist only on the retained volumes.");
     steps.add_timed(RestoreWork::Seal, seal);

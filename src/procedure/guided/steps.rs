@@ -62,7 +62,7 @@ impl RestoreSteps<'_, '_> {
             .filter(|backup| !backup.checks.is_empty())?;
         let step = self
             .scripted(kind, verb, "Run backup.checks on the restored data")
-            .after([has_fact(fact, "every data check holds").overrulable()])
+            .after([has_fact(fact, "every data check passes").overrulable()])
             .cause(
                 "The recovery target may be later than the damage. A check may also expect a newer schema than the \
                  restored data has.",

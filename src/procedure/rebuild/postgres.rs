@@ -259,7 +259,7 @@ fn check_zone_spread(database: SiteDatabase<'_>) -> Option<StepCheck> {
         return None;
     }
 
-    let description = format!("the members run in {zones} zone{}", if zones == 1 { "" } else { "s" });
+    let description = format!("the instances run in {zones} zone{}", if zones == 1 { "" } else { "s" });
     let check = site
         .kubectl(&[
             "get",

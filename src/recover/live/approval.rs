@@ -60,8 +60,6 @@ pub(crate) fn prepare_answer(
     } else {
         step.id.clone()
     };
-    Ok(JournalEntry {
-        checks,
-        ..store.new_entry(&id, event, because)
-    })
+    let items = latest.map(JournalEntry::items).unwrap_or_default();
+    Ok(store.new_entry(&id, event, because).with_items(&items))
 }

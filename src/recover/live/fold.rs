@@ -43,6 +43,7 @@ pub(super) fn fold_repeats(entries: &[&JournalEntry]) -> BTreeSet<JournalEntry> 
                     step,
                     text,
                     checks: Vec::new(),
+                    ids: Vec::new(),
                     ..entry.clone()
                 });
             } else {

@@ -182,6 +182,7 @@ impl<'a> JournalStore<'a> {
             who,
             text,
             checks: Vec::new(),
+            ids: Vec::new(),
             values: BTreeMap::new(),
             run,
             new,

@@ -14,7 +14,7 @@ use crate::cli::{ExitStatus, Failure, paths};
 use crate::diagnostics::nearest;
 use crate::env::{Env, Os, clock};
 use crate::plan::address::shell_word;
-use crate::procedure::call::{CommandCall, display_check};
+use crate::procedure::call::CommandCall;
 use crate::procedure::step::{Phase, RecoveryStep};
 use crate::procedure::step_id::StepKind;
 use crate::recover::journal::{JournalEntry, JournalEvent};
@@ -215,7 +215,7 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
     answer
         .checks
         .iter()
-        .for_each(|check| output.note(&format!("You {verb}: {}", display_check(check))));
+        .for_each(|check| output.note(&format!("You {verb}: {check}")));
     if let Some(region) = step.confirm.as_ref().filter(|_| event == JournalEvent::Approved) {
         let typed = args.confirm.clone().unwrap_or_else(|| {
             output.print_stderr(&format!(
@@ -232,6 +232,7 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
     store
         .write(&JournalEntry {
             checks: answer.checks,
+            ids: answer.ids,
             ..store.new_entry(&answer.step, event, because)
         })
         .map_err(Failure::new)?;

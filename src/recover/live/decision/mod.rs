@@ -3,10 +3,9 @@
 pub(crate) mod evidence;
 pub(crate) mod objection;
 
-use std::collections::BTreeMap;
-
 use self::evidence::{DatabasePoll, LostRegionState, Reach, ReplicaPoll, WitnessPoll};
-use self::objection::{Objection, Remedy};
+use self::objection::{Objection, Remedy, absence_claim};
+use crate::recover::approved::ApprovalItem;
 use crate::recover::observed::{DatabaseHistory, Observations, SignOfLife};
 
 /// What a run is about to do. A number is the index of a database; `None` is anything that hagen does not watch, such
@@ -29,8 +28,8 @@ pub(crate) struct Evidence<'a> {
     pub poll: &'a WitnessPoll<'a>,
     /// All polls so far, this one included.
     pub observed: &'a Observations,
-    /// The claims that people have overruled, each with the time of its last approval.
-    pub approved: BTreeMap<&'a str, u64>,
+    /// The claims that people have overruled, each with the time of its approval.
+    pub approved: Vec<(ApprovalItem, u64)>,
     /// When a person stated that the stores which hagen cannot stop are fenced.
     pub fenced_by_hand: Option<u64>,
     /// For how long no witness has shown a sign of life.
@@ -132,8 +131,13 @@ impl Evidence<'_> {
         objection
             .covering_claims()
             .iter()
-            .filter_map(|claim| self.approved.get(claim.as_str()).copied())
+            .filter_map(|claim| self.last_approval(claim))
             .max()
+    }
+
+    fn last_approval(&self, claim: &ApprovalItem) -> Option<u64> {
+        let approvals = self.approved.iter().filter(|(item, _)| item.covers(claim));
+        approvals.map(|(_, at)| *at).max()
     }
 
     /// Whether the region has shown life, or a person went on without waiting to find out.
@@ -142,7 +146,7 @@ impl Evidence<'_> {
         let mut signs = names.flat_map(|name| [SignOfLife::Streams(name.clone()), SignOfLife::Writes(name.clone())]);
         self.is_drill
             || !self.observed.sightings.is_empty()
-            || signs.any(|sign| self.approved.contains_key(sign.absence().as_str()))
+            || signs.any(|sign| self.last_approval(&absence_claim(&sign)).is_some())
     }
 
     /// Whether a witness is missing that nobody has agreed to do without. Such a poll does not count as silence.

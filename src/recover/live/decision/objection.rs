@@ -3,6 +3,7 @@
 use super::evidence::LostRegionState;
 use crate::blueprint::units::Duration;
 use crate::env::clock::format_timestamp;
+use crate::recover::approved::ApprovalItem;
 use crate::recover::observed::{Sighting, SignOfLife};
 use crate::recover::report::format_millis;
 
@@ -75,17 +76,29 @@ pub(super) enum Remedy {
     Fence,
 }
 
-/// The texts of all approvals that accept a loss of at least `least` milliseconds, the smallest first. For a loss of
-/// 3 min, they accept up to 4 min, up to 8 min and so on, and finally any amount.
-fn loss_claims(copy: &str, least: u64) -> impl Iterator<Item = String> {
+/// All approvals that accept a loss of at least `least` milliseconds, the smallest first. For a loss of 3 min, they
+/// accept up to 4 min, up to 8 min and so on, and finally any amount.
+fn loss_claims(copy: &str, least: u64) -> impl Iterator<Item = ApprovalItem> {
     let limits = (0..24)
         .map(|doublings| LEAST_LOSS << doublings)
         .filter(move |limit| *limit >= least);
-    // Journals store the claim, so the amount keeps the spelling of a value.
+    // Journals of earlier releases have only the sentence, so the amount keeps the spelling of a value.
     let amounts = limits
-        .map(|limit| format!("up to {}", Duration::from_millis(limit)))
-        .chain(["any amount".to_owned()]);
-    amounts.map(move |amount| format!("{copy} is within its RPO (you accept the loss of {amount} of writes)"))
+        .map(|limit| (limit, format!("up to {}", Duration::from_millis(limit))))
+        .chain([(u64::MAX, "any amount".to_owned())]);
+    amounts.map(move |(limit, amount)| {
+        let text = format!("{copy} is within its RPO (you accept the loss of {amount} of writes)");
+        ApprovalItem::new(format!("loss/{copy}/{limit}"), text)
+    })
+}
+
+/// The approval that overrules a sign of life. The stored evidence knows an address only by its check's sentence.
+pub(super) fn absence_claim(sign: &SignOfLife) -> ApprovalItem {
+    match sign {
+        SignOfLife::Answers(_) => ApprovalItem::of_evidence(sign.absence()),
+        SignOfLife::Streams(name) => ApprovalItem::new(format!("streams/{name}"), sign.absence()),
+        SignOfLife::Writes(name) => ApprovalItem::new(format!("writes/{name}"), sign.absence()),
+    }
 }
 
 impl Objection {
@@ -99,11 +112,13 @@ impl Objection {
         }
     }
 
-    /// The check that a person may overrule. Journals store it, so a changed wording asks the person again.
-    pub(crate) fn claim(&self) -> Option<String> {
+    /// The check that a person may overrule.
+    pub(crate) fn claim(&self) -> Option<ApprovalItem> {
         match self {
-            Self::Alive(Sighting { sign, .. }) | Self::Unsettled(sign) => Some(sign.absence()),
-            Self::WitnessFailed { check, .. } => Some(format!("hagen can tell that {check}")),
+            Self::Alive(Sighting { sign, .. }) | Self::Unsettled(sign) => Some(absence_claim(sign)),
+            Self::WitnessFailed { check, .. } => {
+                Some(ApprovalItem::of_evidence(format!("hagen can tell that {check}")))
+            }
             // The loss grows while the person reads, so the approval adds half of it and 2 min. A lag of 6 min
             // becomes 11 min, which is rounded up to "up to 16m".
             Self::Behind { copy, millis, .. } => loss_claims(
@@ -111,13 +126,23 @@ impl Objection {
                 millis.map_or(u64::MAX, |lag| lag.saturating_add(lag / 2 + 2 * LEAST_LOSS)),
             )
             .next(),
-            Self::Paused { copy } => Some(format!("{copy} has not paused its replay")),
-            Self::Overtaken { copy, by, .. } => Some(format!("{copy} has reached the position of {by}")),
+            Self::Paused { copy } => Some(ApprovalItem::new(
+                format!("paused/{copy}"),
+                format!("{copy} has not paused its replay"),
+            )),
+            Self::Overtaken { copy, by, .. } => Some(ApprovalItem::new(
+                format!("behind/{copy}/{by}"),
+                format!("{copy} has reached the position of {by}"),
+            )),
             Self::Unfenced { copy, state } => match state {
-                LostRegionState::Unreachable | LostRegionState::Unknown(_) => Some(format!(
-                    "hagen has seen {copy} stopped (you state that you have fenced it)"
+                LostRegionState::Unreachable | LostRegionState::Unknown(_) => Some(ApprovalItem::new(
+                    format!("fenced/{copy}"),
+                    format!("hagen has seen {copy} stopped (you state that you have fenced it)"),
                 )),
-                LostRegionState::Runs => Some(format!("{copy} has no pods (you state that you have fenced them)")),
+                LostRegionState::Runs => Some(ApprovalItem::new(
+                    format!("fenced-pods/{copy}"),
+                    format!("{copy} has no pods (you state that you have fenced them)"),
+                )),
                 LostRegionState::Stopped | LostRegionState::Writes | LostRegionState::UnexpectedPrimary => None,
             },
             Self::Early { .. } | Self::NoSuccessor { .. } | Self::UnexpectedPrimary { .. } | Self::Draining { .. } => {
@@ -127,15 +152,15 @@ impl Objection {
     }
 
     /// Its own claim, and those of worse evidence of the same kind.
-    pub(super) fn covering_claims(&self) -> Vec<String> {
+    pub(super) fn covering_claims(&self) -> Vec<ApprovalItem> {
         let worse = match self {
             Self::Alive(Sighting {
                 sign: SignOfLife::Writes(name),
                 ..
             }) => {
-                vec![SignOfLife::Streams(name.clone()).absence()]
+                vec![absence_claim(&SignOfLife::Streams(name.clone()))]
             }
-            Self::WitnessFailed { check, .. } => vec![check.clone()],
+            Self::WitnessFailed { check, .. } => vec![ApprovalItem::of_evidence(check.clone())],
             Self::Behind { copy, millis, .. } => loss_claims(copy, millis.unwrap_or(u64::MAX)).collect(),
             Self::Unfenced {
                 copy,
@@ -266,6 +291,6 @@ mod tests {
     #[test]
     fn a_loss_that_was_approved_under_0_3_0_stays_approved() {
         let stored = "west is within its RPO (you accept the loss of up to 1h4m of writes)";
-        assert!(super::loss_claims("west", 600_000).any(|claim| claim == stored));
+        assert!(super::loss_claims("west", 600_000).any(|claim| claim.text == stored));
     }
 }

@@ -1,10 +1,11 @@
 //! Evaluates the preconditions and postconditions of a step, and waits until the postconditions pass.
 
 use super::{Halt, OBSERVED, PROGRESS_SECONDS, Stepper, poll_interval};
-use crate::procedure::call::{Expect, StepCheck, display_check};
+use crate::procedure::call::{Expect, StepCheck};
 use crate::procedure::step::RecoveryStep;
 use crate::procedure::step_id::StepKind;
-use crate::recover::journal::{JournalEvent, RecoveryJournal};
+use crate::recover::approved::ApprovalItem;
+use crate::recover::journal::{JournalEntry, JournalEvent, RecoveryJournal};
 use crate::recover::live::executor::CheckResult;
 use crate::recover::live::own_output::without_output;
 use crate::recover::report::format_millis;
@@ -25,20 +26,17 @@ impl FailingChecks<'_> {
         let mut lines = Vec::new();
         for (check, result) in &self.0 {
             let seen = result.failure_message().unwrap_or_default();
-            lines.push(format!(
-                "wanted: {}{OBSERVED} {seen}",
-                display_check(&check.description)
-            ));
+            lines.push(format!("wanted: {}{OBSERVED} {seen}", check.description));
         }
         lines.join("\n")
     }
 
-    /// The descriptions of the checks that an approval may overrule.
-    pub(super) fn overrulable_checks(&self) -> Vec<String> {
+    /// The checks that an approval may overrule.
+    pub(super) fn overrulable_checks(&self) -> Vec<ApprovalItem> {
         self.0
             .iter()
             .filter(|(check, _)| check.overrulable)
-            .map(|(check, _)| check.description.clone())
+            .map(|(check, _)| approval_item(check))
             .collect()
     }
 
@@ -77,10 +75,10 @@ impl Stepper<'_> {
     pub(super) fn failing_checks<'c>(&self, step: &RecoveryStep, checks: &mut Vec<&'c StepCheck>) -> FailingChecks<'c> {
         let executor = &self.store.executor;
 
-        // Stored approvals name a check by its text in the saved plan.
         let journal = self.store.read_journal();
         let overruled = self.overruled_checks(step, &journal);
-        checks.retain(|check| !(check.overrulable && overruled.contains(&&check.description)));
+        let is_overruled = |check| overruled.iter().any(|item| item.covers(&approval_item(check)));
+        checks.retain(|check| !(check.overrulable && is_overruled(*check)));
 
         // During a hold time, a check that has passed may fail again. For a manual step, the engineer needs the whole
         // list of what is missing. So both evaluate every check each time.
@@ -101,8 +99,8 @@ impl Stepper<'_> {
         FailingChecks(Vec::new())
     }
 
-    /// The descriptions of the checks that approvals have overruled for this step.
-    fn overruled_checks<'j>(&self, step: &RecoveryStep, journal: &'j RecoveryJournal) -> Vec<&'j String> {
+    /// The checks that approvals have overruled for this step.
+    fn overruled_checks(&self, step: &RecoveryStep, journal: &RecoveryJournal) -> Vec<ApprovalItem> {
         let mut approved_steps = vec![step];
 
         // A promotion checks the GitOps hold and the team's own fences again. An engineer who has confirmed them at
@@ -117,7 +115,7 @@ impl Stepper<'_> {
             .into_iter()
             .flat_map(|approved_step| journal.step_entries(&approved_step.id))
             .filter(|entry| entry.event == JournalEvent::Approved)
-            .flat_map(|entry| &entry.checks)
+            .flat_map(JournalEntry::items)
             .collect()
     }
 
@@ -183,6 +181,10 @@ impl Stepper<'_> {
         lines.extend(self.store.executor.progress_lines(&step.progress));
         lines.join("\n")
     }
+}
+
+fn approval_item(check: &StepCheck) -> ApprovalItem {
+    ApprovalItem::new(check.id(), check.description.clone())
 }
 
 fn describe_hold_progress(passed_seconds: u64, required_seconds: u64) -> String {

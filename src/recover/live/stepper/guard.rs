@@ -11,6 +11,7 @@ use super::{Halt, OBSERVED, PROGRESS_SECONDS, Stepper, poll_interval};
 use crate::procedure::call::{Expect, Members, StepCheck};
 use crate::procedure::step::{Mark, Phase, RecoveryStep, RepeatPolicy};
 use crate::procedure::step_id::StepKind;
+use crate::recover::approved::ApprovalItem;
 use crate::recover::journal::{JournalEntry, JournalEvent, RecoveryJournal};
 use crate::recover::live::decision::evidence::{DEAD_STREAM_MILLIS, LostRegionState, Reach, WitnessPoll};
 use crate::recover::live::decision::objection::Objection;
@@ -50,7 +51,7 @@ pub(crate) fn describe_objections(objections: &[Objection]) -> String {
 }
 
 /// The objections with their advice, and what a person may overrule.
-fn present_objections(objections: &[Objection]) -> (String, Vec<String>) {
+fn present_objections(objections: &[Objection]) -> (String, Vec<ApprovalItem>) {
     let mut lines = vec![describe_objections(objections)];
     for advice in objections.iter().map(Objection::advice) {
         if !lines.contains(&advice) {
@@ -137,7 +138,7 @@ impl<'a> Stepper<'a> {
     ) -> Evidence<'e> {
         let procedure = &self.store.saved.procedure;
         let approvals = || journal.0.iter().filter(|entry| entry.event == JournalEvent::Approved);
-        let claims = approvals().flat_map(|entry| entry.checks.iter().map(move |claim| (claim.as_str(), entry.at)));
+        let claims = approvals().flat_map(|entry| entry.items().into_iter().map(move |claim| (claim, entry.at)));
         let by_hand = [StepKind::FenceHosts, StepKind::FenceProvided].map(Some);
         let fences = procedure.steps.iter().filter(|step| by_hand.contains(&step.id.kind()));
         let stated = fences.map(|step| approvals().rfind(|entry| *entry.step == *step.id).map(|entry| entry.at));
@@ -233,7 +234,7 @@ impl<'a> Stepper<'a> {
 
     /// The objections that the fence would raise next. They are shown with the decision to fail over, so that one
     /// approval covers both.
-    pub(super) fn upcoming_objections(&self) -> (String, Vec<String>) {
+    pub(super) fn upcoming_objections(&self) -> (String, Vec<ApprovalItem>) {
         match self.decide_on_last_poll(Proposal::Fence(None)) {
             Some(Decision::Stop(objections)) => present_objections(&objections),
             Some(Decision::Go | Decision::Wait(_)) | None => Default::default(),

@@ -9,10 +9,15 @@ use crate::procedure::call::CommandCall;
 use crate::procedure::guided::GuidedScript;
 use crate::procedure::step::RecoveryStep;
 use crate::procedure::step_id::StepKind;
+use crate::recover::approved::ApprovalItem;
 use crate::recover::journal::{DORMANT, JournalEntry, JournalEvent};
 use crate::recover::migrated::MigrationFacts;
 use crate::recover::report::format_millis;
 use crate::recover::restored::RestoreFacts;
+
+fn evidence_items(lines: Vec<String>) -> Vec<ApprovalItem> {
+    lines.into_iter().map(ApprovalItem::of_evidence).collect()
+}
 
 impl Stepper<'_> {
     const fn script(&self) -> GuidedScript {
@@ -102,7 +107,7 @@ impl Stepper<'_> {
     /// The evidence that people see at the decision to migrate.
     pub(super) fn migration_question(&self) -> Halt {
         match self.migration_facts().and_then(|facts| facts.evidence()) {
-            Some(evidence) => Halt::Waits(evidence.join("\n"), evidence),
+            Some(evidence) => Halt::Waits(evidence.join("\n"), evidence_items(evidence)),
             None => step_failure("no rehearsal has measured the outage; abort, and run again"),
         }
     }
@@ -126,7 +131,7 @@ impl Stepper<'_> {
                     text =
                         format!("{text}\nWhen the restored copy was ready, the writes to be discarded spanned {span}.");
                 }
-                Some(Halt::Waits(text, evidence))
+                Some(Halt::Waits(text, evidence_items(evidence)))
             }
             StepKind::DecideOpen | StepKind::RestoreRead => {
                 Some(Halt::Waits(facts.describe_source().join("\n"), Vec::new()))

@@ -23,6 +23,7 @@ use crate::env::clock;
 use crate::plan::address::shell_word;
 use crate::procedure::site::RecoverySite;
 use crate::procedure::step::{Phase, RecoveryStep};
+use crate::recover::approved::ApprovalItem;
 use crate::recover::journal::{JournalEntry, JournalEvent};
 use crate::recover::report::format_millis;
 use crate::recover::status::approve_command;
@@ -35,11 +36,11 @@ const OBSERVED: &str = "; seen:";
 /// The reason why a step did not complete.
 pub(crate) enum Halt {
     /// The on-call engineer must act or approve. The list has the checks that an approval may overrule.
-    Waits(String, Vec<String>),
+    Waits(String, Vec<ApprovalItem>),
     /// A command or a check has failed. A later attempt may succeed.
-    Failed(String, Vec<String>),
+    Failed(String, Vec<ApprovalItem>),
     /// The decision is against the step. The text has its own advice, so the step's causes do not apply.
-    Objected(String, Vec<String>),
+    Objected(String, Vec<ApprovalItem>),
     /// The plan on the disk has changed, and must be read again.
     Replanned,
     /// The run is not allowed to continue, for example because another run holds the lease.
@@ -164,20 +165,18 @@ impl<'a> Stepper<'a> {
         step: &RecoveryStep,
         event: JournalEvent,
         text: &str,
-        checks: &[String],
+        checks: &[ApprovalItem],
     ) -> anyhow::Result<()> {
         let wanted = |text: &str| text.split(OBSERVED).next().map(without_output);
         let journal = self.store.read_journal();
         if journal
             .latest_entry(&step.id)
-            .is_some_and(|last| last.event == event && last.checks == checks && wanted(&last.text) == wanted(text))
+            .is_some_and(|last| last.event == event && last.items() == checks && wanted(&last.text) == wanted(text))
         {
             return Ok(());
         }
-        self.store.write(&JournalEntry {
-            checks: checks.to_vec(),
-            ..self.store.new_entry(&step.id, event, text)
-        })
+        let entry = self.store.new_entry(&step.id, event, text).with_items(checks);
+        self.store.write(&entry)
     }
 
     /// Takes a step, and records and prints how it ended. `keeps_running` says that the run outlasts a failure.
@@ -218,7 +217,11 @@ impl<'a> Stepper<'a> {
             } else {
                 "To overrule this and continue"
             };
-            lines.push(format!("{why}: {}", approve_command(self.display_path, step, checks)));
+            // `approve` compares the evidence with the journal, whose entry may have the wording of an earlier release.
+            let journal = self.store.read_journal();
+            let shown = journal.latest_entry(&step.id).map(|entry| entry.checks.as_slice());
+            let command = approve_command(self.display_path, step, shown.unwrap_or_default());
+            lines.push(format!("{why}: {command}"));
         }
         self.print_status(step, word, &lines.join("\n"));
         result.map_err(Halt::into_failure)
