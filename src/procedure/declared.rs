@@ -171,13 +171,6 @@ impl StoreMove<'_> {
     }
 }
 
-/// The id of the first step that promotes or restores an entry of `stores`. It can be a failover's point of no return.
-pub(super) fn first_takeover_id(builder: &ProcedureBuilder<'_>) -> Option<StepId> {
-    list_moves(builder.blueprint, builder.intent)
-        .iter()
-        .find_map(StoreMove::takeover_id)
-}
-
 /// Whether a store takes no writes until people act.
 pub(super) fn awaits_people(builder: &ProcedureBuilder<'_>) -> bool {
     list_moves(builder.blueprint, builder.intent)

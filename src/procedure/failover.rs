@@ -132,7 +132,7 @@ fn add_bucket_steps(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
 /// A witness is anything that can show that the region is still alive: its API server, its load balancer, or a standby
 /// that streams from it. The step passes when no witness has shown a sign of life for `operations.recovery.witness`.
 /// Without that wait, a short network fault could lead to a promotion beside a running primary. A run checks the step
-/// again until the [`point_of_no_return`].
+/// again until the first irreversible step or the [`first_takeover_step`].
 ///
 /// For example, a standby needs up to 35 s to notice that its primary is gone (X-RC-2). With the default `witness: 2m`,
 /// the step is expected to take 35 s + 120 s = 155 s, plus the time of its commands.
@@ -163,7 +163,7 @@ fn add_witness_step(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> 
     // A region can answer although its database is beyond repair, so an approval can overrule each witness.
     .after(witnesses.into_iter().map(StepCheck::overrulable))
     .with_estimate(times::witness_time(blueprint))
-    .superseded_by([point_of_no_return(builder)])
+    .superseded_by([first_takeover_step(builder)])
     .cause(
         "If only the link between the regions is down, do not fail over. If the region is healthy, use a \
          planned move, which loses nothing.",
@@ -234,36 +234,15 @@ fn standby_witnesses(builder: &ProcedureBuilder<'_>, lost: &RecoverySite) -> Vec
     checks
 }
 
-/// The step that supersedes `see.lost`. Until that step acts, a lost region that comes back stops the failover at
-/// `see.lost`. Afterwards another region has begun to take over, and stopping there would leave the failover half done.
-///
-/// It is not always the first irreversible step: a manual promotion, or that of a provider's replica, may come earlier.
-/// The first case that applies decides:
-///
-/// 1. No region survives: the step that applies the first objects in the new region.
-/// 2. The survivor has a PostgreSQL standby on Kubernetes: the promotion of the first such standby.
-/// 3. The survivor restores PostgreSQL from backups: the step that applies the first objects for that restore.
-/// 4. The survivor has a PostgreSQL replica at a provider that hagen has commands for: the first such promotion.
-/// 5. An entry of `stores` gets a new primary: the first such promotion or restore.
-/// 6. Otherwise: the step that configures the survivor as the primary region.
-fn point_of_no_return(builder: &ProcedureBuilder<'_>) -> StepId {
+/// The step at which another region begins to take over if no irreversible step comes earlier. `see.lost` is past from
+/// then on, because stopping there would leave the failover half done.
+fn first_takeover_step(builder: &ProcedureBuilder<'_>) -> StepId {
     if builder.intent.to.is_none() {
         return StepKind::NewBase.into();
     }
-
-    if let Some(survivor) = builder.find_site(SiteRole::Primary) {
-        if let Some(cluster) = builder.standby_clusters(&survivor).first() {
-            return builder.database(cluster, &survivor).step_id(StepKind::PgPromote);
-        }
-        if !restore::clusters_to_restore(builder, &survivor).is_empty() {
-            return StepKind::RestoreBase.into();
-        }
-    }
-    if let Some(promotion) = super::managed::first_promotion(builder) {
-        return promotion;
-    }
-    if let Some(takeover) = declared::first_takeover_id(builder) {
-        return takeover;
+    let survivor = builder.find_site(SiteRole::Primary);
+    if survivor.is_some_and(|survivor| !restore::clusters_to_restore(builder, &survivor).is_empty()) {
+        return StepKind::RestoreBase.into();
     }
     StepKind::PgClients.into()
 }

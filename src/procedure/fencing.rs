@@ -36,7 +36,7 @@ pub(super) fn add_fencing(builder: &mut ProcedureBuilder<'_>, lost: &RecoverySit
 
     stop_workloads(builder, lost);
 
-    let promotes_provider_database = super::managed::first_promotion(builder).is_some();
+    let promotes_provider_database = super::managed::promotes_database(builder);
     if promotes_provider_database {
         let step = builder.manual_step(
             StepKind::FenceProvided,

@@ -20,6 +20,9 @@ pub(super) const NOT_NEEDED: &str = "not needed";
 /// The fact that a migration's script records just before the cutover.
 pub(super) const SWITCHING: &str = "switching";
 
+/// The fact that a restore's script records just before it deletes the database.
+pub(super) const REPLACING: &str = "replacing";
+
 /// The milliseconds of silence after which an attempt that can still be undone is over. Its decisions end with it.
 pub(super) const DORMANT: u64 = 4 * 3600 * 1000;
 
@@ -171,11 +174,30 @@ impl RecoveryJournal {
 
         let counts =
             |step: &&RecoveryStep| step.irreversible || step.mark == Some(Mark::Writes) || step.phase > Phase::Failover;
-        let has_happened = |step: &RecoveryStep| {
-            self.first_entry(&step.id, &[JournalEvent::Acts, JournalEvent::Done, JournalEvent::Found])
-                .is_some()
-        };
-        saved.procedure.steps.iter().filter(counts).any(has_happened)
+        let mut steps = saved.procedure.steps.iter().filter(counts);
+        // The script's record also shows a replacement that a person has begun with the commands of the README.
+        steps.any(|step| self.has_happened(step)) || self.script_facts(GuidedScript::Restore).contains_key(REPLACING)
+    }
+
+    /// Whether hagen has begun a step or seen its result, or a person has confirmed an irreversible manual step.
+    pub(crate) fn has_happened(&self, step: &RecoveryStep) -> bool {
+        let events = [JournalEvent::Acts, JournalEvent::Done, JournalEvent::Found];
+        let is_confirmed = step.irreversible && step.is_manual() && self.is_confirmed(step);
+        is_confirmed || self.first_entry(&step.id, &events).is_some()
+    }
+
+    /// An approval after a failure overrules a precondition, and does not say that the step is done.
+    fn is_confirmed(&self, step: &RecoveryStep) -> bool {
+        let mut has_failed = false;
+        for entry in self.step_entries(&step.id) {
+            match entry.event {
+                JournalEvent::Approved if !has_failed => return true,
+                JournalEvent::Failed => has_failed = true,
+                JournalEvent::Waits => has_failed = false,
+                _ => {}
+            }
+        }
+        false
     }
 
     /// The entries of a step. Those of the whole run have an empty id.

@@ -90,20 +90,16 @@ pub(super) fn restore_backup_replica(builder: &ProcedureBuilder<'_>, here: SiteD
     })
 }
 
-/// The step of a failover that promotes the first database at a provider. From there on, a returning region stops
-/// nothing.
-pub(super) fn first_promotion(builder: &ProcedureBuilder<'_>) -> Option<StepId> {
-    let blueprint = builder.blueprint;
-    let site = builder.find_site(SiteRole::Primary)?;
-    let is_copy = |cluster: &&Postgres| {
+/// Whether a failover promotes a database at a provider that hagen has commands for.
+pub(super) fn promotes_database(builder: &ProcedureBuilder<'_>) -> bool {
+    let Some(site) = builder.find_site(SiteRole::Primary) else {
+        return false;
+    };
+    let is_replica = |cluster: &Postgres| {
         Vendor::for_postgres(&cluster.spec).is_some_and(Vendor::has_commands)
             && builder.initial_role(cluster, &site) == Some(PostgresRole::Standby)
     };
-    blueprint
-        .postgres
-        .iter()
-        .find(is_copy)
-        .map(|cluster| builder.database(cluster, &site).step_id(StepKind::PgPromote))
+    builder.blueprint.postgres.iter().any(is_replica)
 }
 
 /// Adds the steps that make a provider's datastore writable at `site`.

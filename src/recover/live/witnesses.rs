@@ -9,7 +9,7 @@ use crate::env::process::ProcessOutput;
 use crate::procedure::Procedure;
 use crate::procedure::call::{CommandCall, Expect, StepCheck};
 use crate::procedure::site::SiteRole;
-use crate::procedure::step::RecoveryStep;
+use crate::procedure::step::{Mark, RecoveryStep};
 use crate::procedure::step_id::StepKind;
 use crate::procedure::watched::{DatabaseCopy, WatchedDatabase};
 use crate::recover::answers::{self, to_millis};
@@ -39,10 +39,15 @@ pub(super) fn promotion_step<'a>(procedure: &'a Procedure, database: &WatchedDat
 }
 
 /// Whether a step has happened that replaces this one.
-pub(super) fn is_superseded_in_journal(step: &RecoveryStep, journal: &RecoveryJournal) -> bool {
-    step.superseded_by
-        .iter()
-        .any(|id| journal.has_event(id, JournalEvent::Acts) || journal.completion_entry(id).is_some())
+///
+/// Every irreversible step replaces the witness step, whoever has performed it. From then on, a region that returns
+/// must be fenced, and must no longer stop the failover.
+pub(super) fn is_superseded_in_journal(step: &RecoveryStep, procedure: &Procedure, journal: &RecoveryJournal) -> bool {
+    let is_witness_step = step.mark == Some(Mark::Witnesses);
+    let replaces =
+        |later: &&RecoveryStep| step.superseded_by.contains(&later.id) || (is_witness_step && later.irreversible);
+    let mut later_steps = procedure.steps.iter().filter(replaces);
+    later_steps.any(|later| journal.has_happened(later))
 }
 
 fn promotion_progress(
@@ -56,7 +61,7 @@ fn promotion_progress(
         // The primary stays where it is, and the others have let the lost standby go.
         None if procedure
             .witness_step()
-            .is_some_and(|step| is_superseded_in_journal(step, journal)) =>
+            .is_some_and(|step| is_superseded_in_journal(step, procedure, journal)) =>
         {
             PromotionProgress::Done
         }

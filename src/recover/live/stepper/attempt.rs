@@ -36,7 +36,7 @@ impl Stepper<'_> {
 
         // This comes before any check of the live system. The later step has changed what this step did, so the checks
         // would fail, and repeating the commands would undo the later step.
-        if is_superseded_in_journal(step, &journal) {
+        if is_superseded_in_journal(step, &self.store.saved.procedure, &journal) {
             return self.finish_step(step, JournalEvent::Found);
         }
 

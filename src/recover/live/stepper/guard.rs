@@ -156,7 +156,7 @@ impl<'a> Stepper<'a> {
             is_drill: journal.is_drill(),
             is_past_point_of_no_return: procedure
                 .witness_step()
-                .is_some_and(|step| is_superseded_in_journal(step, journal)),
+                .is_some_and(|step| is_superseded_in_journal(step, procedure, journal)),
         }
     }
 
