@@ -4,6 +4,7 @@
 
 pub(crate) mod apply;
 pub(crate) mod call;
+pub(crate) mod changed;
 pub(crate) mod cloud_run;
 pub(crate) mod declared;
 pub(crate) mod drill;
@@ -89,6 +90,9 @@ pub(crate) struct Procedure {
     /// The databases whose copies are witnesses of the lost region.
     #[serde(default)]
     pub databases: Vec<watched::WatchedDatabase>,
+    /// The databases that get another server.
+    #[serde(default)]
+    pub changed: Vec<changed::ChangedDatabase>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub migration: Option<MigrationScope>,
     pub steps: Vec<RecoveryStep>,
@@ -135,6 +139,7 @@ impl Procedure {
             credentials: [credentials::credential_checks(&builder), own::program_checks(&builder)].concat(),
             sites: builder.kubernetes_sites(),
             databases: watched::list_databases(&builder),
+            changed: changed::list_databases(&builder),
             migration,
             steps: builder.steps,
         }

@@ -218,6 +218,12 @@ impl StepKind {
 pub(crate) struct StepId(String);
 
 impl StepId {
+    /// The id that a journal has for a step, which may belong to another plan.
+    #[cfg(feature = "live")]
+    pub(crate) fn from_stored(text: &str) -> Self {
+        Self(text.to_owned())
+    }
+
     pub(crate) fn qualified(self, qualifier: impl fmt::Display) -> Self {
         Self(format!("{self}.{qualifier}"))
     }

@@ -58,6 +58,8 @@ impl<'a> ReversibleChanges<'a> {
                         changed_steps.clear();
                     }
                 }
+                // The plan that has overtaken this one owns the system now.
+                JournalEvent::Closed => changed_steps.clear(),
                 JournalEvent::Started => {
                     // hagen assumes that an engineer who starts over after an abort has dealt with the undo commands.
                     if was_aborted {

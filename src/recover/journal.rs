@@ -49,6 +49,8 @@ pub(crate) enum JournalEvent {
     Finished,
     /// Somebody ended the attempt.
     Aborted,
+    /// Somebody ended an attempt that was overtaken. The text says by what. The attempt keeps its report.
+    Closed,
 }
 
 /// A line of the journal.
@@ -122,6 +124,9 @@ impl RecoveryJournal {
     pub(super) fn extend(&mut self, entries: impl Iterator<Item = JournalEntry>, saved: &SavedPlan) {
         for entry in entries.filter(|entry| entry.new.as_ref().is_none_or(|new| new == saved.new_region())) {
             self.expire_attempt(saved, entry.at);
+            if entry.event == JournalEvent::Started && self.closing_reason().is_some() {
+                self.0.clear();
+            }
             self.0.push(entry);
         }
     }
@@ -137,7 +142,13 @@ impl RecoveryJournal {
         // A migration whose clients are down must not start over with a rehearsal. Its script verifies again by itself.
         let is_idle = |last: &JournalEntry| now.saturating_sub(last.at) > DORMANT && !self.has_stopped_clients();
         let is_end = |last: &JournalEntry| last.event == JournalEvent::Aborted || is_idle(last);
-        self.0.last().is_some_and(is_end) && !self.is_final(saved)
+        self.0.last().is_some_and(is_end) && !self.is_final(saved) && self.closing_reason().is_none()
+    }
+
+    /// Why the attempt was closed, if it was.
+    pub(crate) fn closing_reason(&self) -> Option<&str> {
+        let closed = self.0.iter().rfind(|entry| entry.event == JournalEvent::Closed)?;
+        Some(&closed.text)
     }
 
     /// Whether a migration has begun to stop its clients.
@@ -152,6 +163,13 @@ impl RecoveryJournal {
                 )
             })
             .any(|entry| stops.contains(&StepKind::from_id(&entry.step)))
+    }
+
+    /// Whether the record of the current databases already had this change when the attempt began.
+    #[cfg(feature = "live")]
+    pub(super) fn began_after(&self, change_id: &str) -> bool {
+        let started = self.first_entry("", &[JournalEvent::Started]);
+        started.is_some_and(|entry| entry.values.values().any(|known| known == change_id))
     }
 
     /// The latest value of this name.

@@ -27,6 +27,9 @@ pub(crate) struct RecoveryReport {
     pub kind: RunKind,
     pub started: Option<u64>,
     pub finished: bool,
+    /// Why the run was closed before its end.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub closed: Option<String>,
     /// The event from which the times are counted.
     pub from: Option<&'static str>,
     pub first_write: MilestoneTimes,
@@ -346,6 +349,7 @@ impl RecoveryReport {
             restore,
             started: journal.first_entry("", &[JournalEvent::Started]).map(|entry| entry.at),
             finished: journal.has_event("", JournalEvent::Finished),
+            closed: journal.closing_reason().map(str::to_owned),
             from: outage_began(procedure, journal).map(|(_, start)| start.description()),
             first_write: milestone_times(procedure, journal, &[Mark::Writes], None),
             rto,
@@ -388,7 +392,11 @@ impl RecoveryReport {
             }
             return text + "This plan has not been run.\n";
         };
-        let state = if self.finished { "finished" } else { "not finished" };
+        let state = match &self.closed {
+            Some(reason) => format!("closed, because {}", escape_cell(reason)),
+            None if self.finished => "finished".to_owned(),
+            None => "not finished".to_owned(),
+        };
         let _ = writeln!(
             text,
             "This {} started at {}Z and is {state}.",

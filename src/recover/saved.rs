@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::approved::reword_stored;
 use crate::blueprint::version::VERSION;
 use crate::procedure::intent::RecoveryStage;
-use crate::procedure::{Procedure, watched};
+use crate::procedure::{Procedure, changed, watched};
 use crate::write::digest;
 
 /// The name of the file.
@@ -64,6 +64,9 @@ impl SavedPlan {
         if saved.format == 1 {
             saved.procedure.databases = watched::derive_from_checks(&saved.procedure);
         }
+        if saved.procedure.changed.is_empty() {
+            saved.procedure.changed = changed::derive_from_steps(&saved.procedure);
+        }
         for check in saved
             .procedure
             .steps
@@ -92,6 +95,11 @@ impl SavedPlan {
             None => serde_json::json!([system, environment, epoch, intent.lost, intent.to]),
         };
         digest(identity.to_string().as_bytes())[..12].to_owned()
+    }
+
+    /// The part of the id that the objects of a restore or a migration have in their names.
+    pub(crate) fn short_id(&self) -> String {
+        self.run_id()[..8].to_owned()
     }
 
     /// The name of the new region, or nothing. What was done for one new region does not count for another.

@@ -1,5 +1,6 @@
 //! The progress of a recovery, according to its journal.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use serde::Serialize;
@@ -12,6 +13,15 @@ use crate::procedure::Procedure;
 use crate::procedure::step::RecoveryStep;
 use crate::write::digest;
 
+/// What the cluster knows about a recovery.
+pub(crate) struct SharedProgress {
+    /// The entries of the journal, with those that other people have added.
+    pub entries: BTreeSet<JournalEntry>,
+    pub runner: Option<String>,
+    /// Why a run would refuse the plan as overtaken.
+    pub refusal: Option<String>,
+}
+
 /// The state of a recovery.
 #[derive(Serialize)]
 pub(crate) struct RecoveryStatus<'a> {
@@ -21,6 +31,8 @@ pub(crate) struct RecoveryStatus<'a> {
     /// The current runner and its last reported progress.
     pub runner: Option<String>,
     pub finished: bool,
+    /// Whether something else has changed the plan's databases, so that the plan cannot continue.
+    pub overtaken: bool,
     pub steps: Vec<StepStatus<'a>>,
     /// What this attempt or an earlier one has changed, as long as `abort` can undo it.
     pub changes: Option<ChangeStatus<'a>>,
@@ -227,8 +239,20 @@ impl<'a> RecoveryStatus<'a> {
             now: current.map(|step| step.id.as_str()),
             runner: None,
             finished: current.is_none(),
+            overtaken: false,
             steps,
             changes: ChangeStatus::new(procedure, changes, directory),
+        }
+    }
+
+    /// Replaces all advice, which would lead to the steps or the undo commands of a plan that must not run.
+    pub(crate) fn mark_overtaken(&mut self, headline: String) {
+        self.headline = headline;
+        self.overtaken = true;
+        self.now = None;
+        self.changes = None;
+        for step in &mut self.steps {
+            step.approve = None;
         }
     }
 

@@ -40,7 +40,9 @@ fn status_lists_the_changes_of_an_idle_attempt_and_abort_undoes_them() {
     night
         .run("abort dr")
         .exits(0)
-        .prints("Another recovery has raised the epoch");
+        .prints("another recovery has raised the epoch")
+        .prints("fence.try")
+        .lacks(UNFENCE);
 }
 
 #[test]

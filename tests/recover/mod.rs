@@ -15,7 +15,11 @@ mod journal;
 mod migrate_plan;
 #[cfg(target_os = "linux")]
 mod migrate_script;
+#[cfg(unix)]
+mod no_return;
 mod outline;
+#[cfg(unix)]
+mod overtaken;
 mod plans;
 #[cfg(unix)]
 mod providers;

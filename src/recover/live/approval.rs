@@ -12,6 +12,7 @@ pub(crate) enum AnswerRefusal {
     NotSkippable,
     NothingToApprove,
     NotReached,
+    Closed,
     EvidenceChanged,
 }
 
@@ -23,6 +24,10 @@ pub(crate) fn prepare_answer(
     because: &str,
     evidence: Option<&str>,
 ) -> Result<JournalEntry, AnswerRefusal> {
+    let journal = store.read_journal();
+    if journal.closing_reason().is_some() {
+        return Err(AnswerRefusal::Closed);
+    }
     if event == JournalEvent::Skipped {
         let entry = store.new_entry(&step.id, event, because);
         return if step.approval {
@@ -31,7 +36,6 @@ pub(crate) fn prepare_answer(
             Ok(entry)
         };
     }
-    let journal = store.read_journal();
     let latest = journal.latest_entry(&step.id);
     let checks = latest.map(|entry| entry.checks.clone()).unwrap_or_default();
     // A step of people fails only by the decision. Overruling that does not say that they have done the step.

@@ -13,11 +13,15 @@ fn is_routine(entry: &JournalEntry) -> bool {
     entry.values.is_empty() && matches!(entry.event, Began | Waits | Failed | Fenced | Done | Found)
 }
 
+fn is_same_attempt(last: &JournalEntry, next: &JournalEntry) -> bool {
+    !matches!(last.event, JournalEvent::Aborted | JournalEvent::Closed) && next.at - last.at <= DORMANT
+}
+
 /// Folds the entries of one recovery, which come oldest first. Merging the dropped entries back in and folding again
 /// gives the same result, so the copies settle.
 pub(super) fn fold_repeats(entries: &[&JournalEntry]) -> BTreeSet<JournalEntry> {
     let mut kept = BTreeSet::new();
-    for attempt in entries.chunk_by(|last, next| last.event != JournalEvent::Aborted && next.at - last.at <= DORMANT) {
+    for attempt in entries.chunk_by(|last, next| is_same_attempt(last, next)) {
         let mut repeats = BTreeMap::<_, Vec<usize>>::new();
         for (index, entry) in attempt.iter().enumerate().filter(|(_, entry)| is_routine(entry)) {
             repeats

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::executor::CheckResult;
 use super::journal_store::JournalStore;
+use crate::procedure::Procedure;
 use crate::procedure::call::{Expect, Members};
 use crate::procedure::guided::GuidedScript;
 use crate::procedure::intent::RecoveryStage;
@@ -93,7 +94,8 @@ pub(crate) fn identify_cluster(store: &JournalStore<'_>, site: &RecoverySite) ->
 /// 5 or 6          depends on who raised the epoch; see check_raised_epoch
 /// ```
 ///
-/// A plan that only restores a database to a point in time passes at any epoch up to its last. Without a surviving
+/// A plan that only restores a database passes at any epoch up to its last, because the restore of another database
+/// raises the same epoch. The [record](super::current) tells whether its own database has changed. Without a surviving
 /// region there is no epoch to compare with, and the check passes.
 pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
     let procedure = &store.saved.procedure;
@@ -105,11 +107,6 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
         Err(why) => return CheckResult::Unknown(why),
     };
 
-    let last_stage = if procedure.intent.new.is_some() {
-        RecoveryStage::Serving
-    } else {
-        RecoveryStage::Alone
-    };
     let last_run = if procedure.migration.is_some() {
         "plan that was run"
     } else {
@@ -121,7 +118,7 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
         procedure.epoch, site.region
     );
 
-    if epoch > last_stage.epoch(procedure.epoch) {
+    if epoch > last_epoch(procedure) {
         return CheckResult::No(stale_message);
     }
     if epoch == procedure.epoch {
@@ -144,6 +141,22 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
     }
 
     check_raised_epoch(store, &stale_message)
+}
+
+/// The epoch of the plan's last stage.
+fn last_epoch(procedure: &Procedure) -> u32 {
+    let last_stage = if procedure.intent.new.is_some() {
+        RecoveryStage::Serving
+    } else {
+        RecoveryStage::Alone
+    };
+    last_stage.epoch(procedure.epoch)
+}
+
+/// Whether the surviving region is at an epoch that no stage of this plan leads to.
+pub(super) fn is_past_last_epoch(store: &JournalStore<'_>) -> bool {
+    let is_past = |site| read_epoch(store, site).is_ok_and(|epoch| epoch > last_epoch(&store.saved.procedure));
+    store.lease_site().is_some_and(is_past)
 }
 
 /// Whether the plan may continue in a region that is already at the epoch of one of the plan's stages.
@@ -226,7 +239,7 @@ fn awaits_restore(store: &JournalStore<'_>) -> bool {
 }
 
 /// Whether something else than this recovery has raised the epoch since the plan was made.
-pub(crate) fn is_overtaken(store: &JournalStore<'_>) -> bool {
+pub(super) fn is_overtaken(store: &JournalStore<'_>) -> bool {
     let is_raised = |site| read_epoch(store, site).is_ok_and(|epoch| epoch > store.saved.procedure.epoch);
     store.lease_site().is_some_and(is_raised) && !has_applied_stage(store).unwrap_or(false)
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use anyhow::anyhow;
+use anyhow::{anyhow, ensure};
 use serde_json::{Value, json};
 
 use super::executor::CommandExecutor;
@@ -13,6 +13,7 @@ use super::host::Host;
 use super::own_output::without_output;
 use crate::env::Os;
 use crate::procedure::call::CommandCall;
+use crate::procedure::guided::GuidedScript;
 use crate::procedure::site::{RecoverySite, SiteRole};
 use crate::procedure::step::Phase;
 use crate::recover::journal::{self, JOURNAL, JournalEntry, JournalEvent, RecoveryJournal};
@@ -21,6 +22,9 @@ use crate::write::digest;
 
 /// The name of the ConfigMap and of the Lease.
 pub(crate) const OBJECT: &str = "hagen-recover";
+
+/// The key of the record of the current databases in the ConfigMap.
+const RECORD: &str = "current.json";
 
 /// The milliseconds for which a large ConfigMap keeps other recoveries.
 const KEPT: u64 = 90 * 86_400_000;
@@ -61,6 +65,8 @@ impl JournalCopy {
 pub(super) struct StoreState {
     local: JournalCopy,
     shared: JournalCopy,
+    /// The record of the current databases, as it was last read. It lies in the ConfigMap beside the journal.
+    record_text: String,
     /// The last attempt in the local copy.
     attempt: Arc<RecoveryJournal>,
     /// The bytes of the local copy when it was last folded.
@@ -211,6 +217,17 @@ impl<'a> JournalStore<'a> {
         self.write(&self.new_entry(step, event, text))
     }
 
+    /// Keeps a copy of a script's record, unless the journal has it already.
+    pub(super) fn note_script_record(&self, script: GuidedScript, step: &str, record: String) -> anyhow::Result<()> {
+        if record.is_empty() || self.read_journal().latest_value(script.name()) == Some(&record) {
+            return Ok(());
+        }
+        self.write(&JournalEntry {
+            values: [(script.name().to_owned(), record)].into(),
+            ..self.new_entry(step, JournalEvent::Noted, "")
+        })
+    }
+
     /// The ConfigMap or the Lease; null if there is none.
     pub(crate) fn get_object(&self, site: &RecoverySite, kind: &str) -> anyhow::Result<Value> {
         let text = self.executor.output(
@@ -248,18 +265,62 @@ impl<'a> JournalStore<'a> {
     pub(crate) fn merged_entries(&self) -> anyhow::Result<BTreeSet<JournalEntry>> {
         let mut all = self.local_entries();
         if let Some(site) = self.lease_site() {
-            let shared = journal::parse_entries(shared_text(&self.get_object(site, "configmap")?));
-            all.extend(shared.into_iter().filter(|entry| entry.run == self.run));
+            self.read_config_map(site)?;
+            let state = self.lock_state();
+            all.extend(
+                state
+                    .shared
+                    .entries
+                    .iter()
+                    .filter(|entry| entry.run == self.run)
+                    .cloned(),
+            );
         }
         Ok(all)
+    }
+
+    /// Reads the ConfigMap, and remembers what it says about other recoveries.
+    fn read_config_map(&self, site: &RecoverySite) -> anyhow::Result<Value> {
+        let map = self.get_object(site, "configmap")?;
+        let mut state = self.lock_state();
+        state.shared.update(shared_text(&map).into());
+        state.record_text = record_text(&map).to_owned();
+        Ok(map)
+    }
+
+    /// The record of the current databases, as of the last time that the ConfigMap was read.
+    pub(super) fn known_record(&self) -> String {
+        self.lock_state().record_text.clone()
+    }
+
+    /// The latest entry of another recovery that `is_wanted` accepts, as of the last time that the ConfigMap was read.
+    pub(super) fn find_foreign_entry(&self, is_wanted: impl Fn(&JournalEntry) -> bool) -> Option<JournalEntry> {
+        let state = self.lock_state();
+        let mut foreign = state.shared.entries.iter().filter(|entry| entry.run != self.run);
+        foreign.rfind(|entry| is_wanted(entry)).cloned()
+    }
+
+    /// Replaces the record. It fails if the record is no longer `known`, on which the caller has based its decision.
+    pub(super) fn replace_record(&self, site: &RecoverySite, known: &str, text: &str) -> anyhow::Result<()> {
+        let replace = || {
+            let map = self.read_config_map(site)?;
+            // An earlier try may have succeeded although its answer was lost.
+            if record_text(&map) == text {
+                return Ok(());
+            }
+            ensure!(record_text(&map) == known, "another run has changed the record");
+            self.put_object(site, config_map_with(&map, RECORD, text), &map)
+        };
+        // The heartbeat writes the same ConfigMap.
+        replace().or_else(|_| replace()).or_else(|_| replace())?;
+        self.lock_state().record_text = text.to_owned();
+        Ok(())
     }
 
     /// Adds what other people wrote to the local copy.
     pub(crate) fn pull(&self) -> anyhow::Result<()> {
         let Some(site) = self.lease_site() else { return Ok(()) };
-        let map = self
-            .get_object(site, "configmap")
-            .or_else(|_| self.get_object(site, "configmap"))?;
+        let map = self.read_config_map(site).or_else(|_| self.read_config_map(site))?;
         self.import(shared_text(&map)).map(drop)
     }
 
@@ -270,16 +331,12 @@ impl<'a> JournalStore<'a> {
 
     fn merge_copies(&self) -> anyhow::Result<()> {
         let Some(site) = self.lease_site() else { return Ok(()) };
-        let map = self.get_object(site, "configmap")?;
+        let map = self.read_config_map(site)?;
         let text = self.import(shared_text(&map))?;
         if text == shared_text(&map) {
             return Ok(());
         }
-        self.put_object(
-            site,
-            json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {JOURNAL: text}}),
-            &map,
-        )
+        self.put_object(site, config_map_with(&map, JOURNAL, &text), &map)
     }
 
     /// Completes the local copy from the shared one, and returns what the shared one should hold.
@@ -327,6 +384,17 @@ impl<'a> JournalStore<'a> {
 
 fn shared_text(map: &Value) -> &str {
     map["data"][JOURNAL].as_str().unwrap_or_default()
+}
+
+fn record_text(map: &Value) -> &str {
+    map["data"][RECORD].as_str().unwrap_or_default()
+}
+
+/// The ConfigMap that was read, with one key replaced.
+fn config_map_with(read: &Value, key: &str, text: &str) -> Value {
+    let mut map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": read["data"]});
+    map["data"][key] = text.into();
+    map
 }
 
 fn format_lines<'e>(entries: impl IntoIterator<Item = &'e JournalEntry>) -> String {

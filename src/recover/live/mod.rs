@@ -8,10 +8,12 @@ pub(crate) mod host;
 pub(crate) mod identity;
 pub(crate) mod journal_store;
 pub(crate) mod lease;
+pub(crate) mod overtaken;
 pub(crate) mod ready;
 pub(crate) mod rehearse;
 pub(crate) mod run;
 
+mod current;
 mod decision;
 mod fold;
 mod git;

@@ -2,6 +2,7 @@
 
 use super::executor::CheckResult;
 use super::journal_store::JournalStore;
+use super::overtaken::inspect_plan;
 use super::own_output::without_output;
 use super::ready::result::{ReadyResult, ReadyTopic};
 use super::ready::standby::{copy_result, judge_metric, judge_silence, judge_standby};
@@ -55,6 +56,9 @@ impl Rehearsal<'_> {
             "the plan fits the epoch of the cluster",
             identity::check_epoch(self.store),
         ));
+        if let Some(doubt) = self.find_overtaking_doubt() {
+            report(ReadyTopic::Plan.judge("no other recovery has overtaken the plan", doubt));
+        }
         let ask = |check: &StepCheck| {
             let is_hold = matches!(check.expect, Expect::Preserves(_));
             let topic = if is_hold { ReadyTopic::Hold } else { ReadyTopic::Access };
@@ -85,6 +89,14 @@ impl Rehearsal<'_> {
                     ..result
                 });
             }
+        }
+    }
+
+    /// `None` if a run would accept the plan.
+    fn find_overtaking_doubt(&self) -> Option<CheckResult> {
+        match inspect_plan(self.store) {
+            Ok((_, overtaking)) => overtaking.map(|overtaking| CheckResult::No(overtaking.describe())),
+            Err(why) => Some(CheckResult::Unknown(why.to_string())),
         }
     }
 

@@ -10,6 +10,7 @@ use super::executor::CheckResult;
 use super::identity;
 use super::journal_store::JournalStore;
 use super::lease::{self, Denied};
+use super::overtaken;
 use super::stepper::{Halt, Stepper};
 use super::watcher::{active_fences, keep_fenced};
 use crate::procedure::step::{Mode, Phase, RecoveryStep};
@@ -111,15 +112,17 @@ fn check_and_lock(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Re
 fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<(), Halt> {
     let store = stepper.store;
     store.pull()?;
+    stepper.check_not_overtaken()?;
+
     let journal = store.read_journal();
-    if !journal.has_event("", JournalEvent::Started) {
-        return Ok(store.log("", JournalEvent::Started, if options.is_drill { "drill" } else { "" })?);
+    if !journal.has_event("", JournalEvent::Started) || journal.closing_reason().is_some() {
+        return log_start(store, options);
     }
     if store.saved.procedure.intent.is_guided() {
         // A drill leaves the epoch as it is, so the next migration, or restore to the same target, has the same id.
         if journal.has_event("", JournalEvent::Finished) && !journal.is_final(store.saved) {
             store.log("", JournalEvent::Aborted, "the drill is finished")?;
-            return Ok(store.log("", JournalEvent::Started, if options.is_drill { "drill" } else { "" })?);
+            return log_start(store, options);
         }
         let mut real = store
             .saved
@@ -144,6 +147,15 @@ fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Res
         "this {} {why}. To start over, use `hagen recover abort`",
         store.saved.procedure.noun()
     )))
+}
+
+/// Begins an attempt. Its entry says which changes of other plans the attempt knows from the start.
+fn log_start(store: &JournalStore<'_>, options: &RecoveryRunOptions<'_>) -> Result<(), Halt> {
+    let text = if options.is_drill { "drill" } else { "" };
+    Ok(store.write(&JournalEntry {
+        values: overtaken::known_changes(store)?,
+        ..store.new_entry("", JournalEvent::Started, text)
+    })?)
 }
 
 /// Planning again keeps the finished steps. But a rehearsal and its approval say nothing about other databases or
@@ -256,6 +268,7 @@ fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<
         // Counted before the pass, so that an approval which arrives during the pass starts the next pass at once.
         let approvals = count_approvals(store, None);
         run_pass(stepper, &requested, &mut progress, options.wait)?;
+        stepper.record_current()?;
 
         // A run that `--until` or `--phase` limits can be done while the recovery is not finished.
         if progress.completed.len() == all_steps.len() {
@@ -272,6 +285,10 @@ fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<
         }
 
         await_next_pass(stepper, approvals)?;
+        // The database may have been replaced during the wait. The next step reports a cluster that does not answer.
+        if let Err(refusal @ Halt::Refused(_)) = stepper.check_not_overtaken() {
+            return Err(refusal);
+        }
     }
 }
 

@@ -1,6 +1,5 @@
 //! `hagen recover run`, `approve`, `skip` and `abort`, and the live queries of `status` and `report`.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
@@ -18,13 +17,14 @@ use crate::procedure::call::CommandCall;
 use crate::procedure::step::{Phase, RecoveryStep};
 use crate::procedure::step_id::StepKind;
 use crate::recover::journal::{JournalEntry, JournalEvent};
-use crate::recover::live::abort::end_attempt;
+use crate::recover::live::abort::{AttemptEnd, end_attempt};
 use crate::recover::live::approval::{AnswerRefusal, prepare_answer};
 use crate::recover::live::journal_store::JournalStore;
 use crate::recover::live::run::{self, RecoveryOutcome, RecoveryRunOptions};
-use crate::recover::live::{identity, lease};
+use crate::recover::live::{identity, lease, overtaken};
 use crate::recover::report::RecoveryReport;
 use crate::recover::saved::SavedPlan;
+use crate::recover::status::SharedProgress;
 use crate::report::sanitize_message;
 
 /// The lock file of a run.
@@ -180,6 +180,8 @@ fn describe_refusal(refusal: AnswerRefusal, id: &str) -> Failure {
              overrule a failed check",
         ),
         AnswerRefusal::NotReached => Failure::new(format!("the run has not reached {id}")).hint("run the plan first"),
+        AnswerRefusal::Closed => Failure::new("this plan is closed, so nothing was recorded")
+            .hint("`hagen recover status` says what has overtaken it"),
         AnswerRefusal::EvidenceChanged => {
             Failure::new(format!("the evidence for {id} has changed, so nothing was approved"))
                 .hint("`hagen recover status` shows the new evidence and the command to approve it")
@@ -266,7 +268,7 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
     let _guard = guard.ok_or_else(|| busy("another hagen in this directory"))?;
     identify_lease_cluster(&store).map_err(unreached)?;
     let mut print = |line: &str| output.note(&sanitize_message(line));
-    let changes = end_attempt(&store, &mut print).map_err(|denied| match denied {
+    let end = end_attempt(&store, &mut print).map_err(|denied| match denied {
         lease::Denied::Held(why) => Failure::new(why),
         lease::Denied::Unreachable(why) => unreached(why),
     })?;
@@ -275,6 +277,19 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
             "The abort is recorded only on this computer, so tell everybody who has this plan: {why}"
         ));
     }
+    let (changes, unanswered) = match end {
+        AttemptEnd::Aborted { changes, unanswered } => (changes, unanswered),
+        AttemptEnd::Closed { reason, changed_steps } => {
+            describe_closed_plan(&reason, &changed_steps, output);
+            if saved.procedure.intent.restore.is_some() {
+                output.note(
+                    "If no other restore has finished since, the services, the backups and GitOps may still be stopped. \
+                     A new restore starts them again.",
+                );
+            }
+            return Ok(ExitStatus::Ok);
+        }
+    };
     if let Some(scope) = migration {
         output.note("The attempt has ended. The source, its clients and GitOps are set as they were before the run.");
         if let Some(clients) = scope.describe_manual_clients() {
@@ -284,8 +299,19 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
         }
         return Ok(ExitStatus::Ok);
     }
+    for step in &unanswered {
+        output.note(&sanitize_message(&format!(
+            "warning: hagen has asked you to do this, and cannot see whether you have: {}. If you have, do not let the \
+             former primary take writes, and roll nothing back. Run the plan again, and approve {}.",
+            step.title, step.id
+        )));
+    }
     if changes.steps.is_empty() {
-        output.note("The attempt has ended. It has changed nothing that needs to be undone.");
+        output.note(if unanswered.is_empty() {
+            "The attempt has ended. It has changed nothing that needs to be undone."
+        } else {
+            "The attempt has ended. hagen itself has changed nothing."
+        });
         return Ok(ExitStatus::Ok);
     }
 
@@ -296,23 +322,34 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
     for line in changes.undo_lines() {
         output.print_result(&format!("{line}\n"));
     }
-    if identity::is_overtaken(&store) {
-        output.note(
-            "warning: Another recovery has raised the epoch since this plan was made. Check each command first: it \
-             may start a former primary, or open a database that the other recovery has closed.",
-        );
-    }
     output.note(&format!("Run them in {}, in this order.", directory.display()));
     Ok(ExitStatus::Ok)
 }
 
-/// The entries of the journal with what others added, and who runs the recovery.
-pub(crate) fn shared_entries(
-    directory: &Path,
-    saved: &SavedPlan,
-) -> anyhow::Result<(BTreeSet<JournalEntry>, Option<String>)> {
+fn describe_closed_plan(reason: &str, changed_steps: &[&RecoveryStep], output: &mut Console) {
+    output.note(&sanitize_message(&format!("The plan is closed, because {reason}.")));
+    output.note(
+        "Do not run its commands or its undo commands: they could delete the current database, start a former primary, \
+         or open a database that another recovery has closed.",
+    );
+    if !changed_steps.is_empty() {
+        output.note("These steps had acted. Their changes stay, unless a later recovery has undone them:");
+    }
+    for step in changed_steps {
+        output.note(&sanitize_message(&format!("  {}  {}", step.id, step.title)));
+    }
+}
+
+/// What the cluster knows about the recovery.
+pub(crate) fn read_shared_progress(directory: &Path, saved: &SavedPlan) -> anyhow::Result<SharedProgress> {
     let store = JournalStore::new(saved, &paths::normalize(directory));
-    Ok((store.merged_entries()?, lease::describe_runner(&store)))
+    let (entries, overtaking) = overtaken::inspect_plan(&store)?;
+    let named = directory.display().to_string();
+    Ok(SharedProgress {
+        entries,
+        runner: lease::describe_runner(&store),
+        refusal: overtaking.map(|overtaking| overtaking.refusal(&shell_word(&named))),
+    })
 }
 
 /// Queries Prometheus for past drills.

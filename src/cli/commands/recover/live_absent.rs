@@ -1,6 +1,5 @@
 //! Stands in for `live.rs` in a build without the feature `live`.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::anyhow;
@@ -8,8 +7,9 @@ use anyhow::anyhow;
 use crate::cli::args::recover::{Decide, Run};
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure};
-use crate::recover::journal::{JournalEntry, JournalEvent};
+use crate::recover::journal::JournalEvent;
 use crate::recover::saved::SavedPlan;
+use crate::recover::status::SharedProgress;
 
 pub(super) fn absent() -> Failure {
     Failure::new("this hagen was built without the feature `live`, so it cannot reach running systems").hint(
@@ -26,7 +26,7 @@ pub(crate) fn record_decision(_: &Decide, _: JournalEvent, _: &mut Console) -> R
     Err(absent())
 }
 
-pub(crate) fn shared_entries(_: &Path, _: &SavedPlan) -> anyhow::Result<(BTreeSet<JournalEntry>, Option<String>)> {
+pub(crate) fn read_shared_progress(_: &Path, _: &SavedPlan) -> anyhow::Result<SharedProgress> {
     Err(anyhow!(absent().message))
 }
 

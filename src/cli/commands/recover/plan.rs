@@ -355,13 +355,13 @@ fn save_plan(
         "README.md".to_owned(),
         page.map_err(|error| templates::render_failure(&[error]))?,
     )]);
-    if let Some(script) = restore::render_script(&engine, deployed, &saved.procedure, &saved.run_id()[..8]) {
+    if let Some(script) = restore::render_script(&engine, deployed, &saved.procedure, &saved.short_id()) {
         files.insert(
             guided::SCRIPT.to_owned(),
             script.map_err(|error| templates::render_failure(&[error]))?,
         );
     }
-    let scripts = migrate::render_scripts(&engine, deployed, &saved.procedure, &saved.run_id()[..8]);
+    let scripts = migrate::render_scripts(&engine, deployed, &saved.procedure, &saved.short_id());
     files.extend(scripts.map_err(|error| templates::render_failure(&[error]))?);
     let successors = restore::render_successor_scripts(&engine, deployed, stages, &saved.procedure);
     files.extend(successors.map_err(|error| templates::render_failure(&[error]))?);

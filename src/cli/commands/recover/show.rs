@@ -13,7 +13,7 @@ use crate::recover::changes::ReversibleChanges;
 use crate::recover::history::RecoveryHistory;
 use crate::recover::journal::RecoveryJournal;
 use crate::recover::report::RecoveryReport;
-use crate::recover::status::RecoveryStatus;
+use crate::recover::status::{RecoveryStatus, SharedProgress};
 use crate::report::sanitize_message;
 
 pub(crate) fn print_status(args: &args::Status, output: &mut Console) -> Result<ExitStatus, Failure> {
@@ -22,20 +22,22 @@ pub(crate) fn print_status(args: &args::Status, output: &mut Console) -> Result<
     loop {
         let saved = directory::read_plan(&args.directory)?;
         let now = clock::now_millis();
-        let (entries, runner) = live::shared_entries(&args.directory, &saved).unwrap_or_else(|why| {
-            (
-                directory::read_entries(&args.directory),
-                Some(format!("this is the local journal only: {why}")),
-            )
+        let shared = live::read_shared_progress(&args.directory, &saved).unwrap_or_else(|why| SharedProgress {
+            entries: directory::read_entries(&args.directory),
+            runner: Some(format!("this is the local journal only: {why}")),
+            refusal: None,
         });
-        let changes = ReversibleChanges::new(&entries, &saved);
-        let journal = RecoveryJournal::for_plan(entries, &saved, Some(now));
+        let changes = ReversibleChanges::new(&shared.entries, &saved);
+        let journal = RecoveryJournal::for_plan(shared.entries, &saved, Some(now));
         let named = args.directory.display().to_string();
-        let status = RecoveryStatus {
-            runner,
-            ..RecoveryStatus::new(&saved.procedure, &journal, &changes, &named, now)
-        };
-        let state = json!([status.steps, status.runner, status.changes]);
+        let mut status = RecoveryStatus::new(&saved.procedure, &journal, &changes, &named, now);
+        status.runner = shared.runner;
+        if let Some(reason) = journal.closing_reason() {
+            status.mark_overtaken(format!("closed, because {reason}"));
+        } else if let Some(refusal) = shared.refusal {
+            status.mark_overtaken(refusal);
+        }
+        let state = json!([status.steps, status.runner, status.changes, status.overtaken]);
         if redraws || state != last {
             let text = if args.format == "json" {
                 json!(status).to_string()
@@ -44,7 +46,7 @@ pub(crate) fn print_status(args: &args::Status, output: &mut Console) -> Result<
             };
             output.print_result(&format!("{}{text}\n", if redraws { "\x1b[H\x1b[2J" } else { "" }));
         }
-        if status.finished || !args.watch {
+        if status.finished || status.overtaken || !args.watch {
             return Ok(if status.finished {
                 ExitStatus::Ok
             } else {

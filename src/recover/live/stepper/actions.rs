@@ -135,8 +135,11 @@ impl Stepper<'_> {
     /// after a command that the journal does not show, `abort` could offer a rollback after a promotion.
     pub(super) fn run_actions(&self, step: &RecoveryStep) -> Result<(), Halt> {
         self.clear_to_act(step)?;
+        self.check_no_other_plan()?;
         self.record_intent_to_act(step)?;
         self.share_journal(step)?;
+        // The journal's entry makes the attempt final, so only now does the record name this plan.
+        self.confirm_current()?;
 
         let mut noted_values = BTreeMap::new();
         for action in &step.actions {

@@ -28,11 +28,14 @@ impl Stepper<'_> {
         // Approvals and evidence end with their attempt. A run that continued would act without them. Events of the
         // whole attempt have an empty step id.
         let journal = self.store.read_journal();
-        if !journal.has_event("", JournalEvent::Started) {
+        if !journal.has_event("", JournalEvent::Started) || journal.closing_reason().is_some() {
             return Err(Halt::Refused(
                 "this attempt was aborted or has been idle for too long; run again to start over".to_owned(),
             ));
         }
+
+        // A result that another plan has produced must not count as this step's.
+        self.check_no_other_plan()?;
 
         // This comes before any check of the live system. The later step has changed what this step did, so the checks
         // would fail, and repeating the commands would undo the later step.

@@ -10,7 +10,7 @@ use crate::procedure::guided::GuidedScript;
 use crate::procedure::step::RecoveryStep;
 use crate::procedure::step_id::StepKind;
 use crate::recover::approved::ApprovalItem;
-use crate::recover::journal::{DORMANT, JournalEntry, JournalEvent};
+use crate::recover::journal::{DORMANT, JournalEvent};
 use crate::recover::migrated::MigrationFacts;
 use crate::recover::report::format_millis;
 use crate::recover::restored::RestoreFacts;
@@ -41,6 +41,13 @@ impl Stepper<'_> {
         // If a step of a migration fails, only the record tells whether the outage or the cutover has begun.
         if self.store.read_journal().has_stopped_clients() {
             let _ = self.journal_record(step);
+        }
+        // The script of a restore refuses another database than the approved one. Running again would not help.
+        if result.is_err() && self.store.saved.procedure.intent.restore.is_some() {
+            let _ = self.journal_record(step);
+            if let Err(refusal @ Halt::Refused(_)) = self.check_not_overtaken() {
+                return Err(refusal);
+            }
         }
         result.map(drop).map_err(step_failure)
     }
@@ -88,15 +95,7 @@ impl Stepper<'_> {
             .executor
             .output(&self.script().command(&["facts"]))
             .map_err(step_failure)?;
-        let journal = self.store.read_journal();
-        if record.is_empty() || journal.latest_value(self.script().name()) == Some(&record) {
-            return Ok(());
-        }
-        let values = [(self.script().name().to_owned(), record)].into();
-        Ok(self.store.write(&JournalEntry {
-            values,
-            ..self.store.new_entry(&step.id, JournalEvent::Noted, "")
-        })?)
+        Ok(self.store.note_script_record(self.script(), &step.id, record)?)
     }
 
     /// `None` for other plans.

@@ -1,13 +1,14 @@
 //! Runs one step of a recovery, and records and prints how it ended.
 //!
 //! `attempt` decides what the step still needs, `guard` decides whether a fence or a promotion is safe, `actions` runs
-//! the commands, and `checks` waits for their result.
+//! the commands, and `checks` waits for their result. `currency` stops a plan that another has overtaken.
 
 pub(super) mod guard;
 
 mod actions;
 mod attempt;
 mod checks;
+mod currency;
 mod guided;
 
 use std::collections::{BTreeMap, BTreeSet};
