@@ -4,6 +4,7 @@
 //! only what cannot be queried again: decisions, times and observed values.
 
 pub(crate) mod approved;
+pub(crate) mod archive;
 pub(crate) mod changes;
 pub(crate) mod history;
 pub(crate) mod journal;

@@ -18,6 +18,10 @@ pub(crate) struct RestoreFacts {
     pub system_identifier: Option<String>,
     /// The identifier of another database that ran under the same name.
     pub other_database: Option<String>,
+    /// The UID of the Cluster that the approval allows to be deleted.
+    pub approved_uid: Option<String>,
+    /// Says which former archives have WAL that the restore does not replay.
+    pub newer_wal: Option<String>,
     /// Whether the database of the archive took writes when the run began.
     pub was_running: bool,
     pub copied: bool,
@@ -50,6 +54,8 @@ impl RestoreFacts {
             timeline: fact("timeline"),
             system_identifier: fact("system"),
             other_database: fact("running").filter(|_| !was_running),
+            approved_uid: fact("server").filter(|uid| uid != "none"),
+            newer_wal: fact("diverted"),
             was_running,
             copied: fact("copied").is_some(),
             checked: fact("copyChecked").is_some(),
@@ -85,10 +91,12 @@ impl RestoreFacts {
             .last_commit
             .as_deref()
             .unwrap_or("unknown, because no copy was made");
-        vec![
+        let mut lines = vec![
             format!("Target: {}, in the archive {archive}{timeline}.", self.target),
             format!("Last restored commit: {commit}."),
-        ]
+        ];
+        lines.extend(self.newer_wal.clone());
+        lines
     }
 
     fn describe_discarded(&self) -> String {
@@ -116,6 +124,11 @@ impl RestoreFacts {
                     .to_owned(),
             );
         }
+        lines.extend(
+            self.approved_uid
+                .iter()
+                .map(|uid| format!("Replacing deletes the Cluster with the UID {uid}.")),
+        );
         lines
     }
 

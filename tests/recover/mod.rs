@@ -3,6 +3,7 @@
 
 #[cfg(unix)]
 mod abort;
+mod choose;
 mod cnpg;
 #[cfg(unix)]
 mod decision;

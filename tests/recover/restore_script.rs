@@ -60,20 +60,47 @@ fn a_restore_in_an_init_container_fails_at_the_end_of_the_archive_or_after_three
 }
 
 #[test]
-fn a_copied_repository_keeps_the_timeline_of_an_earlier_restore() {
+fn a_replacement_refuses_every_cluster_but_the_approved_one_and_its_own() {
+    let shell = plan(Shell::with_blueprint(include_str!("../../blueprints/minimal.yaml")));
+    // A state is UID|SOURCE OF THE RESTORE|TIME OF THE DELETION.
+    for (state, wanted) in [
+        ("approved||", "deletes approved, intact: yes"),
+        ("approved||2026-03-02T15:00:00Z", "deletes approved, intact: ."),
+        ("", "deletes none, intact: ."),
+        ("new|restore_$id|", "deletes new, intact: ."),
+        (
+            "new|restore_another|",
+            "refused: the Cluster postgres-main has been created again",
+        ),
+        ("new||", "refused: the Cluster postgres-main has been created again"),
+    ] {
+        let commands = format!(
+            r#"k() {{ [ "$1" != get ] || echo "{state}"; }}
+            facts=([server]=approved [replacing]=yes)
+            check_approved_server
+            echo "deletes $deletable_uid, intact: $is_approved_intact.""#
+        );
+        run_with_functions(&shell, &commands).prints(wanted);
+    }
+}
+
+#[test]
+fn under_patroni_a_replacement_refuses_an_open_database_on_other_volumes() {
     let shell = plan(super::two_regions());
-    // Timelines 2 and 4 come from restores, and 3 from a failover. All files have the time of the copy.
-    let archive = "\
-backup pgbackrest first 7 1000 000000010000000000000003
-backup pgbackrest second 7 2000 000000020000000000000009
-backup pgbackrest third 7 3000 000000040000000000000020
-timeline 2 9000 1 before
-timeline 3 9000 2 no
-timeline 4 9000 3 before
-";
-    shell.write("dr/archive", archive);
-    for (target, timeline) in [(1500, "1"), (2500, "3"), (3500, "4")] {
-        let chosen = run_with_functions(&shell, &format!("target_seconds={target}; choose_timeline")).exits(0);
-        assert_eq!(chosen.out.trim(), timeline, "at {target}");
+    for (volumes, is_closed, wanted) in [
+        ("one three", "f", "goes on, intact: yes"),
+        ("three", "t", "goes on, intact: ."),
+        ("three four", "f", "refused: postgres-main runs on other volumes"),
+    ] {
+        let commands = format!(
+            r#"k() {{ :; }}
+            list_volumes() {{ echo {volumes}; }}
+            find_primary() {{ :; }}
+            has_closing_rules() {{ echo {is_closed}; }}
+            facts=([serverVolumes]='one two' [replacing]=yes)
+            check_approved_server
+            echo "goes on, intact: $is_approved_intact.""#
+        );
+        run_with_functions(&shell, &commands).prints(wanted);
     }
 }

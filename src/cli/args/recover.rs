@@ -29,9 +29,13 @@ pub enum Recover {
     Skip(Decide),
     /// End a recovery attempt, discard its approvals, and print the rollback commands. This is possible only before a
     /// database is promoted or replaced. In a migration, it also runs the rollback, and is possible until the cutover.
+    /// A plan that another recovery has overtaken is closed instead, without a rollback.
     Abort(Abort),
     /// Apply only the differences between two rendered outputs to one cluster. The steps of a plan run this command.
     Apply(ApplyStage),
+    /// Choose the backup and the timeline of a restore from a listing of its archive. The steps of a plan run this
+    /// command.
+    Choose(ChooseBackup),
     /// Show the progress of the recovery.
     Status(Status),
     /// Show the measured times beside the RTO and RPO. Several directories give a table of drills and incidents.
@@ -84,6 +88,31 @@ pub struct Plan {
     /// The directory of the plan.
     #[arg(short, long, value_name = "DIR")]
     pub output: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub struct ChooseBackup {
+    /// The listing that the plan's script has made of the archive.
+    #[arg(value_name = "FILE")]
+    pub listing: PathBuf,
+    /// The recovery target, or 'latest'.
+    #[arg(long, value_name = "TIME")]
+    pub at: String,
+    /// The name of the archive's current generation.
+    #[arg(long, value_name = "NAME")]
+    pub archive: String,
+    /// The key of the database in `postgres`.
+    #[arg(long, value_name = "NAME")]
+    pub cluster: String,
+    /// The major version of PostgreSQL that will run the restored database.
+    #[arg(long, value_name = "NUMBER")]
+    pub major: u32,
+    /// Also choose a timeline, because earlier restores have stayed in this archive.
+    #[arg(long)]
+    pub timelines: bool,
+    /// Only check that no WAL file is missing between a backup and the end of the archive.
+    #[arg(long)]
+    pub check_wal: bool,
 }
 
 #[derive(Debug, Args)]

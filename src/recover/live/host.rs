@@ -65,17 +65,17 @@ fn lock_beside(path: &Path) -> io::Result<Guard> {
 impl Host for Os {
     fn run_program(&self, words: &[String], directory: &Path, input: &str, seconds: u64) -> ProcessOutput {
         let mut words = words.to_vec();
-        // Another hagen on the PATH may be another version.
-        if let Some(first) = words.first_mut().filter(|word| *word == "hagen")
-            && let Ok(own) = std::env::current_exe()
-        {
+        // Another hagen on the PATH may be another version. The plan's scripts find this one through the variable.
+        let own = std::env::current_exe().ok();
+        if let Some((first, own)) = words.first_mut().filter(|word| *word == "hagen").zip(own.as_ref()) {
             *first = own.display().to_string();
         }
+        let variables = own.as_deref().map(|own| ("HAGEN_PROGRAM", own));
         // Windows has no file for the input.
         if let Some(flag) = words.iter_mut().find(|word| cfg!(windows) && *word == PATCH_FROM_INPUT) {
             *flag = format!("--patch={input}");
         }
-        process::run(&words, directory, &[], input, seconds)
+        process::run(&words, directory, variables.as_slice(), input, seconds)
     }
 
     fn find_obstacle(&self, words: &[String], ran: &ProcessOutput) -> Option<String> {

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "live")]
 mod apply;
+mod choose;
 mod directory;
 mod intent;
 #[cfg_attr(not(feature = "live"), path = "live_absent.rs")]
@@ -34,6 +35,7 @@ pub(crate) fn run(command: &Recover, output: &mut Console) -> Result<ExitStatus,
         Recover::Apply(args) => apply::run(args, output),
         #[cfg(not(feature = "live"))]
         Recover::Apply(_) => Err(live::absent()),
+        Recover::Choose(args) => choose::run(args, output),
         Recover::Status(args) => show::print_status(args, output),
         Recover::Report(args) => show::print_report(args, output),
     }

@@ -183,7 +183,7 @@ fn parse_zoned(text: &str) -> Option<DateTime<FixedOffset>> {
         .find_map(|form| DateTime::parse_from_str(&text, form).ok())
 }
 
-fn parse_moment(text: &str) -> Result<RestoreMoment, Failure> {
+pub(super) fn parse_moment(text: &str) -> Result<RestoreMoment, Failure> {
     let shown = text.escape_debug();
     if parse_zoned(&format!("{text}Z")).is_some() {
         return Err(Failure::new(format!("the time `{shown}` has no time zone"))

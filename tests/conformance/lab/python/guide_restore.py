@@ -49,7 +49,7 @@ def substitute(me, pattern, real):
 def import_the_cluster(me):
     shutil.rmtree(me.home)
     me.page = Guide("restore-after-delete", me.home, me.lab.env)
-    me.page.volatile.append(VOLUME_NAME)
+    me.page.volatile += [VOLUME_NAME, r"(?<=with the UID )[\w-]+"]
     for flag in "-n", "--namespace":
         me.page.substitutions[f" {flag} shop"] = f" --context {me.east.context} {flag} {SYSTEM}"
     me.page.follow("If you have no blueprint")
