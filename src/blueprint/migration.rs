@@ -12,7 +12,7 @@ use crate::knowledge::keys::EngineHint;
 /// A name that hagen has not chosen, so it may have capitals, dots or the `@` of a cloud login.
 pub(crate) const SOURCE_NAME: &str = "^[A-Za-z0-9_][-A-Za-z0-9_.@]{0,62}$";
 
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct MigrationSource {
     /// The address of the source's primary, as pods reach it. It must not be a connection pooler.
@@ -75,7 +75,7 @@ impl SourceSslMode {
     }
 }
 
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct SourceAdmin {
     /// A superuser, or the administrator of a managed server.
@@ -85,7 +85,7 @@ pub(crate) struct SourceAdmin {
     pub(crate) password: SecretRef,
 }
 
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub(crate) struct SkippedObjects {
     /// The schemas that stay on the source, with their tables.

@@ -288,7 +288,7 @@ impl<'a> ProcedureBuilder<'a> {
             site,
             stage,
             labels,
-            skips_jobs: self.intent.migrate.is_some(),
+            skips_jobs: self.intent.moves_clients(),
             gitops: self.blueprint.spec.operations.gitops.as_ref(),
         }
     }

@@ -47,7 +47,7 @@ pub(super) fn add_suspend_steps(builder: &mut ProcedureBuilder<'_>) {
 fn with_suspension(builder: &ProcedureBuilder<'_>, step: RecoveryStep, hold: &GitOpsHold) -> RecoveryStep {
     let advice = match builder.intent.restore {
         Some(_) => "If the GitOps tool's object was deleted, recreate it in the suspended state.",
-        None if builder.intent.migrate.is_some() => "Check operations.gitops, or suspend the tool yourself.",
+        None if builder.intent.moves_clients() => "Check operations.gitops, or suspend the tool yourself.",
         None => "If the tool ran in the lost region, make sure that it stays off, and approve.",
     };
     let mut step = step

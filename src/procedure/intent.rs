@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::blueprint::migration::MigrationSource;
 use crate::blueprint::{Blueprint, dns, raw, strategy};
 
 /// The lost region and the desired end state.
@@ -20,6 +21,9 @@ pub(crate) struct Intent {
     /// The key in `postgres` of a cluster that gets the data of its `migrateFrom`. `to` is the primary region then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub migrate: Option<String>,
+    /// A migration whose clients return to the source. `to` is the primary region then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollback: Option<RollbackTarget>,
 }
 
 impl Intent {
@@ -30,6 +34,7 @@ impl Intent {
             new: None,
             restore: Some(target),
             migrate: None,
+            rollback: None,
         }
     }
 
@@ -40,12 +45,29 @@ impl Intent {
             new: None,
             restore: None,
             migrate: Some(cluster.to_owned()),
+            rollback: None,
         }
+    }
+
+    pub(crate) fn for_rollback(blueprint: &Blueprint, target: RollbackTarget) -> Self {
+        Self {
+            lost: None,
+            to: Some(blueprint.primary().name.clone()),
+            new: None,
+            restore: None,
+            migrate: None,
+            rollback: Some(target),
+        }
+    }
+
+    /// Whether it moves the clients of a database to another server: in a migration, or in its rollback.
+    pub(crate) const fn moves_clients(&self) -> bool {
+        self.migrate.is_some() || self.rollback.is_some()
     }
 
     /// Whether it restores or migrates one database, and leaves the regions as they are.
     pub(crate) const fn is_guided(&self) -> bool {
-        self.restore.is_some() || self.migrate.is_some()
+        self.restore.is_some() || self.moves_clients()
     }
 
     /// Whether the lost region is built again under its own name.
@@ -70,6 +92,14 @@ impl Intent {
         let best = living.min_by_key(|region| blueprint.postgres.iter().filter(|p| p.role(region).is_none()).count());
         best.map(|region| region.name.clone())
     }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RollbackTarget {
+    /// The key in `postgres`.
+    pub cluster: String,
+    /// The migration's `migrateFrom`, which the blueprint may have lost.
+    pub source: MigrationSource,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -164,7 +194,7 @@ pub(crate) enum RecoveryStage {
     /// A planned move has exchanged the roles.
     Moved,
     /// A restored database has backups of its own, and no field names the former ones. A migrated database has no
-    /// `migrateFrom`.
+    /// `migrateFrom`, and has it again after a rollback.
     Settled,
 }
 

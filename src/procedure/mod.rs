@@ -109,6 +109,8 @@ impl Procedure {
             guided::add_steps(&mut builder, target);
         } else if let Some((name, scope)) = migrated.zip(migration.as_ref()) {
             guided::migrate::add_steps(&mut builder, name, scope);
+        } else if let Some(target) = &intent.rollback {
+            guided::rollback::add_steps(&mut builder, target);
         } else {
             add_region_steps(&mut builder);
         }
@@ -158,6 +160,8 @@ impl Procedure {
     pub(crate) const fn noun(&self) -> &'static str {
         if self.migration.is_some() {
             "migration"
+        } else if self.intent.rollback.is_some() {
+            "rollback"
         } else {
             "recovery"
         }
@@ -236,6 +240,9 @@ impl Procedure {
         }
         if let Some((name, scope)) = self.intent.migrate.as_ref().zip(self.migration.as_ref()) {
             return format!("Migrate {} to PostgreSQL {name}", scope.source);
+        }
+        if let Some(target) = &self.intent.rollback {
+            return format!("Roll back the migration to PostgreSQL {}", target.cluster);
         }
         match (&self.intent.lost, &self.intent.to) {
             (Some(lost), _) => format!("{lost} is lost"),

@@ -44,6 +44,7 @@ step_kinds! {
     DecideMove = "decide.move",
     DecideOpen = "decide.open",
     DecideReplace = "decide.replace",
+    DecideRollback = "decide.rollback",
     DecideTraffic = "decide.traffic",
     DnsShare = "dns",
     DnsApply = "dns.apply",
@@ -149,6 +150,15 @@ step_kinds! {
     RestoreSource = "restore.source",
     RestoreStop = RestoreWork::Stop.id(),
     RestoreVerify = "restore.verify",
+    RollbackApply = "rollback.apply",
+    RollbackClose = "rollback.close",
+    RollbackKeep = "rollback.keep",
+    RollbackLook = "rollback.look",
+    RollbackOpen = "rollback.open",
+    RollbackPause = "rollback.pause",
+    RollbackRepoint = "rollback.repoint",
+    RollbackSource = "rollback.source",
+    RollbackStop = "rollback.stop",
     RunAnswers = "run.answers",
     RunClients = "run.clients",
     RunCreate = "run.create",
@@ -203,6 +213,7 @@ impl StepKind {
                 | Self::DecideMove
                 | Self::DecideOpen
                 | Self::DecideReplace
+                | Self::DecideRollback
                 | Self::DecideTraffic
                 | Self::RedisData
                 | Self::StoreLost

@@ -13,7 +13,7 @@ use crate::kubernetes::tree::{ObjectTree, array_or_empty};
 pub(crate) fn restored_without_image<'a>(blueprint: &'a Blueprint, intent: &Intent) -> Vec<&'a Postgres> {
     let mut restored = match &intent.restore {
         Some(target) => Vec::from_iter(blueprint.postgres(&target.cluster)),
-        None if intent.migrate.is_some() => Vec::new(),
+        None if intent.moves_clients() => Vec::new(),
         None => restored_clusters(blueprint, intent).collect(),
     };
     restored.retain(|cluster| cluster.uses_cnpg() && !blueprint.merged_cluster(cluster).names_image());

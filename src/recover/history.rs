@@ -109,7 +109,8 @@ impl HistoryEvent {
             | RunKind::PlannedMove
             | RunKind::Restore
             | RunKind::Migration
-            | RunKind::MigrationDrill => None,
+            | RunKind::MigrationDrill
+            | RunKind::Rollback => None,
         };
 
         Some(Self {

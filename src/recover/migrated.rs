@@ -36,14 +36,18 @@ pub(crate) struct MigrationFacts {
     /// What the verification has compared.
     tables: Option<u64>,
     rows: Option<u64>,
+    verified_at: Option<String>,
     switched: bool,
+    /// The databases of the source that refused logins at the cutover.
+    closed_databases: Vec<String>,
     /// What stays behind or changes.
     notes: Vec<String>,
     kept_volumes: Vec<String>,
     /// The CronJobs that were suspended before the migration, although the blueprint runs them.
     still_suspended: Vec<String>,
-    /// These three are empty before the cutover.
+    /// Empty until the migrated data has a backup.
     cleanup: Option<String>,
+    /// These two are empty before the cutover.
     rollback: Option<String>,
     pub rollback_sql: Vec<String>,
 }
@@ -53,7 +57,7 @@ fn add_command_time(measured: Option<u64>) -> Option<u64> {
     Some(measured? + command_time(3).seconds? * 1000)
 }
 
-fn human(millis: u64) -> String {
+pub(super) fn human(millis: u64) -> String {
     Duration::from_secs(millis.div_ceil(1000)).human()
 }
 
@@ -85,6 +89,11 @@ impl MigrationFacts {
         let estimates = UNREHEARSED.map(|kind| Some(procedure.step_of_kind(kind)?.expected.seconds? * 1000));
         let notes = facts.iter().filter(|(name, _)| name.starts_with("note"));
         let switched = facts.contains_key("switched");
+        let closed_databases = if facts.contains_key("closed") {
+            words("closable")
+        } else {
+            Vec::new()
+        };
 
         Some(Self {
             scope: scope.clone(),
@@ -99,13 +108,19 @@ impl MigrationFacts {
             outage,
             tables: number("tables", "verified"),
             rows: number("rows", "verified"),
+            verified_at: text("verified"),
             switched,
             notes: notes.map(|(_, note)| (*note).to_owned()).collect(),
             kept_volumes: words("volumes"),
             still_suspended: words("stillSuspended"),
-            cleanup: switched.then(|| describe_cleanup(scope)),
+            cleanup: facts.contains_key("settled").then(|| describe_cleanup(scope)),
             rollback: switched.then(|| describe_rollback(scope)),
-            rollback_sql: if switched { rollback_sql(scope) } else { Vec::new() },
+            rollback_sql: if switched {
+                rollback_sql(scope, &closed_databases)
+            } else {
+                Vec::new()
+            },
+            closed_databases,
         })
     }
 
@@ -173,13 +188,29 @@ impl MigrationFacts {
         Some(lines)
     }
 
+    fn describe_closing(&self) -> String {
+        if self.closed_databases.is_empty() {
+            return "The cutover did not close the source. It only made transactions read-only by default, which a \
+                    client can override."
+                .to_owned();
+        }
+        format!(
+            "At the cutover, hagen closed these databases of the source, and saw them refuse a login: {}.",
+            self.closed_databases.join(", ")
+        )
+    }
+
     /// The sentences of the report. `rollback_sql` follows the last sentence.
     pub(crate) fn summary(&self) -> Vec<String> {
         let mut lines = vec![self.describe_source()];
-        if let Some((tables, rows)) = self.tables.zip(self.rows) {
+        // The journal knows only what the steps saw. Somebody may have rolled the migration back since.
+        if let Some(((tables, rows), time)) = self.tables.zip(self.rows).zip(self.verified_at.as_ref()) {
             lines.push(format!(
-                "The copy equals the source. Tables verified: {tables}. Rows verified: {rows}."
+                "At {time}, the copy was equal to the source. Tables verified: {tables}. Rows verified: {rows}."
             ));
+        }
+        if self.switched {
+            lines.push(self.describe_closing());
         }
         if let Some(outage) = self.outage {
             lines.push(format!("Measured outage: {}.", human(outage)));
@@ -208,8 +239,9 @@ impl MigrationFacts {
 }
 
 fn describe_cleanup(scope: &MigrationScope) -> String {
-    let mut text = "The source stays read-only, and hagen never deletes it. Remove the old release last, when you no \
-                    longer need a rollback: Helm deletes its Secret, and any PVC that the chart itself created."
+    let mut text = "hagen never deletes the source. Remove the old release last, when you no longer need a rollback \
+                    and \"hagen recover leftovers\" passes for this plan: Helm deletes its Secret, and any PVC that \
+                    the chart itself created."
         .to_owned();
     if !scope.source_entries.is_empty() {
         let entries = scope.source_entries.join(", ");
@@ -220,15 +252,19 @@ fn describe_cleanup(scope: &MigrationScope) -> String {
 
 fn describe_rollback(scope: &MigrationScope) -> String {
     format!(
-        "A rollback loses every write since the cutover. To roll back, set {}.migrateFrom again, keep the raised \
-         metadata.epoch, render, and run these statements on the source, one at a time, before you apply:",
+        "A rollback loses every write since the cutover. To plan it, run: hagen recover plan --migrate {} --rollback \
+         --from THIS_PLAN -o rollback. Only if the new cluster has no primary, stop the clients and open the source \
+         yourself with these statements, one at a time and from a database that is not closed:",
         scope.store
     )
 }
 
-fn rollback_sql(scope: &MigrationScope) -> Vec<String> {
+fn rollback_sql(scope: &MigrationScope, closed_databases: &[String]) -> Vec<String> {
     // The session itself starts read-only, and could not alter the database.
     let mut lines = vec!["SET default_transaction_read_only = off;".to_owned()];
+    for database in closed_databases {
+        lines.push(format!("ALTER DATABASE \"{database}\" ALLOW_CONNECTIONS true;"));
+    }
     for database in &scope.databases {
         lines.push(format!(
             "ALTER DATABASE \"{database}\" RESET default_transaction_read_only;"

@@ -20,3 +20,4 @@ mod loss;
 mod migrated;
 mod observed;
 mod restored;
+mod rolled_back;

@@ -10,6 +10,7 @@ use super::loss::{DatabaseLoss, database_losses, last_commit, position_entries};
 use super::migrated::{MigrationFacts, clients_stopped_at};
 use super::observed::{Observations, Sighting};
 use super::restored::RestoreFacts;
+use super::rolled_back::RollbackFacts;
 use crate::assess::constants::{RESTORE, STEP};
 use crate::blueprint::units::Duration;
 use crate::env::clock;
@@ -23,7 +24,7 @@ use crate::render::quote;
 #[serde(rename_all = "camelCase")]
 pub(crate) struct RecoveryReport {
     pub title: String,
-    /// `incident`, `drill`, `planned move`, `restore`, `restore drill`, `migration` or `migration drill`.
+    /// `incident`, `drill`, `planned move`, `restore`, `restore drill`, `migration`, `migration drill` or `rollback`.
     pub kind: RunKind,
     pub started: Option<u64>,
     pub finished: bool,
@@ -43,6 +44,8 @@ pub(crate) struct RecoveryReport {
     pub restore: Option<RestoreFacts>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub migration: Option<MigrationFacts>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rollback: Option<RollbackFacts>,
 }
 
 #[derive(Serialize)]
@@ -100,6 +103,8 @@ pub(crate) enum RunKind {
     Migration,
     /// A migration that ends after its rehearsal.
     MigrationDrill,
+    /// The return of a migration's clients to its source.
+    Rollback,
 }
 
 impl RunKind {
@@ -122,6 +127,8 @@ impl RunKind {
             } else {
                 Self::Migration
             }
+        } else if procedure.intent.rollback.is_some() {
+            Self::Rollback
         } else if journal.is_drill() {
             Self::Drill
         } else if procedure.intent.lost.is_some() {
@@ -140,6 +147,7 @@ impl RunKind {
             Self::RestoreDrill => "restore drill",
             Self::Migration => "migration",
             Self::MigrationDrill => "migration drill",
+            Self::Rollback => "rollback",
         }
     }
 }
@@ -183,6 +191,9 @@ pub(crate) fn outage_began(procedure: &Procedure, journal: &RecoveryJournal) -> 
     };
     if procedure.migration.is_some() {
         return Some((clients_stopped_at(procedure, journal)?, OutageStart::ClientsStopped));
+    }
+    if procedure.intent.rollback.is_some() {
+        return stopped().map(|(at, _)| (at, OutageStart::ClientsStopped));
     }
     if procedure.intent.restore.is_some() {
         let started = journal
@@ -234,8 +245,10 @@ fn milestone_times(
     let marked = || steps().filter(|step| step.mark.is_some_and(|mark| marks.contains(&mark)));
     // A run goes on past a service that is down if somebody overrules its check. That is not the end of the outage.
     let is_overruled = |step: &RecoveryStep| {
-        matches!(step.id.kind(), Some(StepKind::RestoreOpen | StepKind::MigrateOpen))
-            && journal.has_event(&step.id, JournalEvent::Approved)
+        matches!(
+            step.id.kind(),
+            Some(StepKind::RestoreOpen | StepKind::MigrateOpen | StepKind::RollbackOpen)
+        ) && journal.has_event(&step.id, JournalEvent::Approved)
     };
     let last = marked().next_back().filter(|_| !marked().any(is_overruled));
     let end = last
@@ -347,6 +360,7 @@ impl RecoveryReport {
             title: format!("{}: {}", procedure.system, procedure.title()),
             kind,
             restore,
+            rollback: RollbackFacts::new(procedure, journal, rto.achieved),
             started: journal.first_entry("", &[JournalEvent::Started]).map(|entry| entry.at),
             finished: journal.has_event("", JournalEvent::Finished),
             closed: journal.closing_reason().map(str::to_owned),
@@ -411,6 +425,9 @@ impl RecoveryReport {
                 let _ = writeln!(text, "\n```sql\n{}\n```", facts.rollback_sql.join("\n"));
             }
             return text + &self.describe_steps();
+        }
+        if let Some(facts) = &self.rollback {
+            return text + &list_sentences(&facts.summary()) + &self.describe_steps();
         }
 
         // A restore drill does not replace the database, so it has no milestones to compare with the RTO.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::approved::reword_stored;
 use crate::blueprint::version::VERSION;
 use crate::procedure::intent::RecoveryStage;
-use crate::procedure::{Procedure, changed, watched};
+use crate::procedure::{Procedure, changed, guided, watched};
 use crate::write::digest;
 
 /// The name of the file.
@@ -67,6 +67,7 @@ impl SavedPlan {
         if saved.procedure.changed.is_empty() {
             saved.procedure.changed = changed::derive_from_steps(&saved.procedure);
         }
+        guided::migrate::guard_earlier_plan(&mut saved.procedure.steps);
         for check in saved
             .procedure
             .steps
@@ -92,7 +93,10 @@ impl SavedPlan {
         let identity = match &intent.restore {
             Some(target) => serde_json::json!([system, environment, epoch, target.cluster, target.moment()]),
             None if intent.migrate.is_some() => serde_json::json!([system, environment, epoch, intent.migrate]),
-            None => serde_json::json!([system, environment, epoch, intent.lost, intent.to]),
+            None => match &intent.rollback {
+                Some(target) => serde_json::json!([system, environment, epoch, {"rollback": target.cluster}]),
+                None => serde_json::json!([system, environment, epoch, intent.lost, intent.to]),
+            },
         };
         digest(identity.to_string().as_bytes())[..12].to_owned()
     }

@@ -1,4 +1,5 @@
 //! The scripts of a migration: `migrate.sh` runs on the user's computer, and starts `transfer.sh` in the new cluster.
+//! In a rollback, `rollback.sh` takes the place of `migrate.sh`.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +12,9 @@ use crate::blueprint::migration::MigrationSource;
 use crate::blueprint::{Blueprint, Postgres, names};
 use crate::procedure::Procedure;
 use crate::procedure::apply::FORMER;
-use crate::procedure::guided::MIGRATE_SCRIPT;
 use crate::procedure::guided::callers::DatabaseCallers;
+use crate::procedure::guided::{MIGRATE_SCRIPT, ROLLBACK_SCRIPT};
+use crate::procedure::intent::RecoveryStage;
 
 /// The path in the plan.
 const TRANSFER_SCRIPT: &str = "steps/transfer.sh";
@@ -101,8 +103,12 @@ struct MigrationScript<'a> {
     store: String,
     /// The passwords of `login`, `admin` and `owner`, as `SECRET/KEY`.
     password_keys: [String; 3],
-    /// The directory in the plan that has the manifests with `migrateFrom`.
+    /// The directory in the plan that has the manifests from before the run.
     applied_directory: String,
+    /// The directory in the plan that has the manifests with `migrateFrom`.
+    source_directory: String,
+    /// The epoch after the run.
+    final_epoch: u32,
     callers: Vec<String>,
     /// The blueprint's minimum of pods, for each of `callers` that should have pods.
     minimums: BTreeMap<String, u32>,
@@ -113,40 +119,74 @@ struct MigrationScript<'a> {
     transfer: &'a TransferScript<'a>,
 }
 
-/// The scripts by their path in the plan, or none unless the procedure is a migration. `deployed` has `migrateFrom`.
+/// What differs between the script of a migration and the script of its rollback.
+struct DriverKind {
+    path: &'static str,
+    template: &'static str,
+    log: &'static str,
+    operation: &'static str,
+}
+
+const MIGRATION: DriverKind = DriverKind {
+    path: MIGRATE_SCRIPT,
+    template: "migrate/migrate.sh.tera",
+    log: "migrate.log",
+    operation: "migration",
+};
+const ROLLBACK: DriverKind = DriverKind {
+    path: ROLLBACK_SCRIPT,
+    template: "migrate/rollback.sh.tera",
+    log: "rollback.log",
+    operation: "rollback",
+};
+
+/// The scripts by their path in the plan, or none unless the procedure is a migration or its rollback.
 pub(crate) fn render_scripts(
     engine: &Engine,
     deployed: &Blueprint,
+    stages: &BTreeMap<RecoveryStage, Blueprint>,
     procedure: &Procedure,
     id: &str,
 ) -> Result<Vec<(String, String)>, TemplateError> {
-    let name = procedure.intent.migrate.as_deref();
-    let migration = name.and_then(|name| deployed.postgres(name).zip(deployed.migration_source(name)));
+    // The blueprint has `migrateFrom` before a migration, and after a rollback.
+    let settled = RecoveryStage::Settled;
+    let (kind, name, blueprint, top) = match procedure.intent.rollback.as_ref().zip(stages.get(&settled)) {
+        Some((target, stage)) => (ROLLBACK, Some(target.cluster.as_str()), stage, settled.name()),
+        None => (
+            MIGRATION,
+            procedure.intent.migrate.as_deref(),
+            deployed,
+            FORMER.to_owned(),
+        ),
+    };
+    let migration = name.and_then(|name| blueprint.postgres(name).zip(blueprint.migration_source(name)));
     let Some(((cluster, source), site)) = migration.zip(procedure.sites.first()) else {
         return Ok(Vec::new());
     };
 
     let transfer = TransferScript::new(cluster, source);
-    let callers = stoppable_callers(deployed, cluster, source);
+    let callers = stoppable_callers(blueprint, cluster, source);
     let admin_password = source.admin.as_ref().map_or(&source.password, |admin| &admin.password);
     let passwords = [&source.password, admin_password, &cluster.credentials.application];
     let driver = MigrationScript {
         id,
-        log: "migrate.log",
-        operation: "migration",
-        system: &deployed.name,
+        log: kind.log,
+        operation: kind.operation,
+        system: &blueprint.name,
         object: cluster.object(),
         context: &site.context,
-        namespace: &deployed.namespace,
+        namespace: &blueprint.namespace,
         annotation: names::MIGRATE_FROM,
         address: source.address(cluster),
         members: instance_selector(cluster),
         member_count: cluster.spec.member_count(),
         instance_labels: cluster.operator_selector(false),
-        account: deployed.merged_cluster(cluster).service_account(),
-        store: deployed.merged_cluster(cluster).object_store(),
+        account: blueprint.merged_cluster(cluster).service_account(),
+        store: blueprint.merged_cluster(cluster).object_store(),
         password_keys: passwords.map(|password| format!("{}/{}", password.secret, password.key)),
         applied_directory: format!("{FORMER}/{}/kubernetes", site.region),
+        source_directory: format!("{top}/{}/kubernetes", site.region),
+        final_epoch: settled.epoch(procedure.epoch),
         callers: [callers.schedules, callers.servers].concat(),
         minimums: callers.minimums,
         running_schedules: callers.running_schedules,
@@ -155,10 +195,7 @@ pub(crate) fn render_scripts(
     };
 
     Ok(vec![
-        (
-            MIGRATE_SCRIPT.to_owned(),
-            engine.render("migrate/migrate.sh.tera", &driver)?,
-        ),
+        (kind.path.to_owned(), engine.render(kind.template, &driver)?),
         (
             TRANSFER_SCRIPT.to_owned(),
             engine.render("migrate/transfer.sh.tera", &transfer)?,

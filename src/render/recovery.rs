@@ -21,6 +21,7 @@ use crate::verdict::assessed_procedure;
 const TEMPLATE: &str = "runbooks/region.md.tera";
 const RESTORE_TEMPLATE: &str = "runbooks/restore.md.tera";
 const MIGRATION_TEMPLATE: &str = "runbooks/migration.md.tera";
+const ROLLBACK_TEMPLATE: &str = "runbooks/rollback.md.tera";
 
 /// So many known losses leave room for the steps on the first screen.
 const MISSING_SHOWN: usize = 6;
@@ -154,6 +155,7 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
                 new: Some(new),
                 restore: None,
                 migrate: None,
+                rollback: None,
             },
             commands,
         );
@@ -166,6 +168,7 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
                     new: None,
                     restore: None,
                     migrate: None,
+                    rollback: None,
                 },
                 vec![command(&["--planned", "--to", name])],
             );
@@ -260,6 +263,7 @@ pub(super) fn outline_loss(plan: &Plan<'_>, lost: &str) -> RecoveryPage {
             new,
             restore: None,
             migrate: None,
+            rollback: None,
         },
         &["--lost", lost],
     )
@@ -271,6 +275,8 @@ pub(crate) fn render_readme(engine: &Engine, procedure: &Procedure) -> Result<St
         RESTORE_TEMPLATE
     } else if procedure.migration.is_some() {
         MIGRATION_TEMPLATE
+    } else if procedure.intent.rollback.is_some() {
+        ROLLBACK_TEMPLATE
     } else {
         TEMPLATE
     };

@@ -25,6 +25,7 @@ pub(super) fn plan_recovery(plan: &Plan<'_>, lost: &str) -> RegionRecovery {
             new,
             restore: None,
             migrate: None,
+            rollback: None,
         },
     )
 }
@@ -41,6 +42,7 @@ pub(super) fn plan_rebuild(blueprint: &Blueprint, new: NewRegion) -> RegionRecov
             new: Some(new),
             restore: None,
             migrate: None,
+            rollback: None,
         },
     )
 }

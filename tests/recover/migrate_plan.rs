@@ -117,5 +117,173 @@ fn abort_sees_a_cutover_that_a_killed_run_has_not_journaled() {
         .prints("Rows verified: 900")
         .prints("pv-1")
         .prints("RESET default_transaction_read_only;")
+        .prints("did not close the source")
         .lacks("restore");
+}
+
+#[test]
+fn a_new_plan_that_shares_the_journal_asks_the_script_before_it_moves_the_clients() {
+    let world = approved();
+    world.run("run dr --until migrate.switch").exits(0);
+    world.0.write("world/target.fails", "the source is writable again");
+    world.0.run(&STUBBED.replace("-o dr", "-o again")).exits(0);
+    world
+        .run("run again")
+        .exits(1)
+        .prints("FAILED  migrate.apply")
+        .prints("writable again")
+        .lacks("To overrule");
+    world.run("report again").lacks("equals").lacks("stays read-only");
+}
+
+#[test]
+fn a_stored_plan_without_that_guard_looks_for_writes_to_the_source() {
+    let world = approved();
+    world.run("run dr --until migrate.switch").exits(0);
+    let mut plan = json(&world.0.read("dr/plan.json"));
+    let steps = plan["procedure"]["steps"].as_array_mut().unwrap();
+    let apply = steps.iter_mut().find(|step| step["id"] == "migrate.apply").unwrap();
+    apply["before"] = json("[]");
+    world.0.write("dr/plan.json", &plan.to_string());
+
+    world.0.write("world/strays.prints", "the source was written to");
+    world
+        .run("run dr")
+        .exits(1)
+        .prints("FAILED  migrate.apply")
+        .prints("was written to");
+}
+
+/// Makes kubectl list the objects of `migrate_referrers.yaml`, and the plan's own manifests with `migrateFrom`.
+fn add_live_objects(world: &Outage) {
+    let namespace = json(&world.0.read("dr/plan.json"))["namespace"].clone();
+    let text = include_str!("migrate_referrers.yaml").replace("NS", namespace.as_str().unwrap());
+    let mut objects: Vec<serde_json::Value> = serde_yaml::from_str(&text).unwrap();
+    for kind in ["Deployment", "ConfigMap"] {
+        objects.extend(world.0.objects("dr/former/home", kind));
+    }
+    world
+        .0
+        .write("world/objects", &serde_json::json!({"items": objects}).to_string());
+    world.0.edit(
+        "bin/kubectl",
+        "    'get nodes'*)",
+        "    'get secrets '*) [ ! -e forbidden ] && echo '{\"items\": []}' ;;
+    *--all-namespaces*) cat objects ;;
+    'get nodes'*)",
+    );
+}
+
+#[test]
+fn the_approval_names_the_workloads_that_stay_on_the_source() {
+    let world = planned();
+    add_live_objects(&world);
+    world
+        .run("run dr")
+        .exits(1)
+        .prints("through the key url of the Secret urls")
+        .lacks("hunter2")
+        .lacks("it is unknown");
+    let journal = world.0.read("dr/journal.jsonl");
+    let question = json(journal.lines().last().unwrap());
+    let lines = question["checks"].as_array().unwrap().iter();
+    let named = lines.filter_map(|line| line.as_str()?.split_once(" refers to the source through"));
+    let named = Vec::from_iter(named.map(|(workload, _)| workload));
+    assert_eq!(named.len(), 6, "{named:?}");
+    assert!(named.iter().all(|name| name.contains("UNMOVED")), "{named:?}");
+
+    world.0.write("world/forbidden", "");
+    world.run("run dr").exits(1).prints("cannot list the Secrets");
+}
+
+#[test]
+fn the_source_may_be_removed_only_if_nothing_is_left_or_unknown() {
+    let world = planned();
+    world.0.write("world/facts", "settled=yes\n");
+    world.run("leftovers dr").exits(1).prints("it is unknown");
+    add_live_objects(&world);
+    world
+        .run("leftovers dr")
+        .exits(1)
+        .prints("cronjob/UNMOVED-nightly")
+        .prints("deployment/api");
+
+    world.0.write("world/objects", r#"{"items": []}"#);
+    world.run("leftovers dr").exits(0);
+    world.0.write("world/strays.prints", "the database is writable again");
+    world.run("leftovers dr").exits(1).prints("writable again");
+    world.0.write("world/facts", "");
+    world.run("leftovers dr").exits(1).prints("has not finished");
+}
+
+#[test]
+fn a_rollback_passes_the_epoch_of_its_migration_with_or_without_its_overlay() {
+    let shell = Shell::with_overlay(STARTER, SOURCE);
+    shell.run(&format!("{PLAN} --migrate postgres.main")).exits(0);
+    let rollback = "--migrate postgres.main --rollback";
+    let settled = "recover plan b.yaml o.yaml dr/overlays/settled.yaml";
+    shell
+        .run(&format!("{settled} {rollback} -o late"))
+        .exits(2)
+        .prints("--from");
+    shell.run(&format!("{settled} {rollback} --from dr -o late")).exits(0);
+    shell
+        .run(&format!("{settled} {rollback} --from late -o other"))
+        .exits(2)
+        .prints("is not the plan that migrated");
+    shell
+        .run(&format!("recover plan b.yaml o.yaml {rollback} -o early"))
+        .exits(0);
+    shell.run("recover plan --again -o late").exits(0);
+
+    for file in [
+        "former/home/kubernetes/api.yaml",
+        "settled/home/kubernetes/api.yaml",
+        "steps/rollback.sh",
+    ] {
+        assert_eq!(
+            shell.read(&format!("early/{file}")),
+            shell.read(&format!("late/{file}"))
+        );
+    }
+    assert!(!shell.read("late/former/home/kubernetes/api.yaml").contains("old-db"));
+    assert!(shell.read("late/settled/home/kubernetes/api.yaml").contains("old-db"));
+    assert!(shell.read("early/overlays/settled.yaml").contains("epoch: 2"));
+
+    let plan = json(&shell.read("late/plan.json"));
+    let steps = plan["procedure"]["steps"].as_array().unwrap();
+    let irreversible = steps.iter().position(|step| step["irreversible"] == true).unwrap();
+    assert_eq!(steps[irreversible - 1]["id"], "rollback.close");
+    assert_eq!(steps[irreversible]["id"], "rollback.source");
+}
+
+#[test]
+fn the_approval_of_a_rollback_names_its_loss_and_the_source_opens_only_afterwards() {
+    const APPROVE_LOSS: &str = "approve back decide.rollback --because slow --confirm main";
+    let world = approved();
+    world.run("run dr --until migrate.switch").exits(0);
+    world
+        .0
+        .write("stubs/migrate/rollback.sh.tera", include_str!("migrate-stub.sh"));
+    world.0.run(&STUBBED.replace("-o dr", "-o back --rollback")).exits(0);
+    world.0.write("world/changes", "");
+    world.0.write("world/facts", "switching=yes\n");
+
+    world.run(APPROVE_LOSS).exits(2).prints("has not reached");
+    world.run("run back").exits(1).prints("orders: 154 added");
+    world.run(APPROVE_LOSS).exits(0).prints("orders: 154 added");
+    world.run("run back --until rollback.close").exits(0);
+    assert_eq!(world.changes(), "look\nreach\nstop\nclose\n");
+
+    world.0.write("world/reach.fails", "no route to the source");
+    world.run("run back").exits(1).prints("no route");
+    world.run("status back").prints("hagen recover abort back");
+    world.remove("world/reach.fails");
+    world.run("run back --until rollback.source").exits(0);
+    assert!(world.changes().ends_with("reach\nopen-source\n"));
+    world.run("abort back").exits(2).prints("too late");
+    world
+        .run("report back")
+        .prints("This rollback")
+        .prints("orders: 154 added");
 }

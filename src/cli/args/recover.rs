@@ -28,9 +28,12 @@ pub enum Recover {
     /// Skip the commands of a step, because you did it another way. The checks of its result must still pass.
     Skip(Decide),
     /// End a recovery attempt, discard its approvals, and print the rollback commands. This is possible only before a
-    /// database is promoted or replaced. In a migration, it also runs the rollback, and is possible until the cutover.
-    /// A plan that another recovery has overtaken is closed instead, without a rollback.
+    /// database is promoted or replaced. In a migration, it also runs them, and is possible until the cutover. A plan
+    /// that another recovery has overtaken is closed instead, without a rollback.
     Abort(Abort),
+    /// Check whether the source of a migration can be removed. This lists its sessions, its changes since the cutover
+    /// and the workloads that refer to it, and exits with 0 only if there are none.
+    Leftovers(Leftovers),
     /// Apply only the differences between two rendered outputs to one cluster. The steps of a plan run this command.
     Apply(ApplyStage),
     /// Choose the backup and the timeline of a restore from a listing of its archive. The steps of a plan run this
@@ -64,6 +67,13 @@ pub struct Plan {
     /// hagen first measures the outage in a rehearsal, and asks for your approval.
     #[arg(long, value_name = "STORE", conflicts_with_all = ["to", "new", "zones", "balancer", "with"])]
     pub migrate: Option<String>,
+    /// With `--migrate`: return the clients to the source after the cutover. hagen first counts the rows that would
+    /// stay behind, and asks for your approval.
+    #[arg(long, requires = "migrate", conflicts_with_all = ["lost", "planned", "restore", "again"])]
+    pub rollback: bool,
+    /// With `--rollback`: the directory of the migration's plan. It names the source if `migrateFrom` is gone.
+    #[arg(long, value_name = "DIR", requires = "rollback")]
+    pub from: Option<PathBuf>,
     /// Make the plan in the output directory again, from its own copy of the blueprint.
     #[arg(long, conflicts_with_all = ["files", "environment", "to", "new", "templates", "with"])]
     pub again: bool,
@@ -154,6 +164,13 @@ pub struct ApplyStage {
     /// Change no value. Only transfer the fields to your field manager, so that its own apply can remove them.
     #[arg(long, group = "only")]
     pub hand_over: bool,
+}
+
+#[derive(Debug, Args)]
+pub struct Leftovers {
+    /// The directory of the migration's plan.
+    #[arg(value_name = "DIR")]
+    pub directory: PathBuf,
 }
 
 #[derive(Debug, Args)]

@@ -22,7 +22,7 @@ const SCRIPT: GuidedScript = GuidedScript::Migrate;
 /// The seconds after which an unexpected session fails its step. The script has already waited for sessions to end.
 const SESSION_LIMIT: u64 = 5;
 const REHEARSED: &str = "the rehearsal measures it";
-const UNTIMED: &str = "it depends on the database";
+pub(super) const UNTIMED: &str = "it depends on the database";
 
 struct MigrationSteps<'s, 'a> {
     builder: &'s mut ProcedureBuilder<'a>,
@@ -64,7 +64,7 @@ pub(crate) fn add_steps(builder: &mut ProcedureBuilder<'_>, name: &str, scope: &
     }
 }
 
-fn unknown_time(reason: &str) -> Estimate {
+pub(super) fn unknown_time(reason: &str) -> Estimate {
     Estimate {
         source: reason.to_owned(),
         ..Term::new("", "", Time::open_ended(Bound::Unknown), reason).into()
@@ -77,6 +77,65 @@ fn check_sessions(verb: &str, statement: &str) -> StepCheck {
     // The command puts a script into an instance, which a dry run must not do.
     check.writes = true;
     check
+}
+
+/// A missing permission or a webhook's refusal must show before the outage, not after the cutover.
+pub(super) fn check_applicable(builder: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> StepCheck {
+    builder
+        .stage_objects(here.site, RecoveryStage::Settled, None)
+        .change_command(&["--dry-run"])
+        .into_check(
+            Expect::Succeeds,
+            "the API server would accept the changes of the cutover",
+        )
+        .required_in_dry_run()
+        .overrulable()
+}
+
+/// A migration that is planned again after a rollback by hand may share its journal with the first migration, in which
+/// the copy is done. Only the source and the script's record show that the copy is outdated.
+fn check_copy_is_current() -> StepCheck {
+    let mut check = SCRIPT
+        .command(&["target"])
+        .with_timeout(600)
+        .into_check(Expect::Succeeds, "nobody has rolled the migration back");
+    check.writes = true;
+    check
+}
+
+/// The script of a plan before 0.6.0 does not notice a rollback by hand, but it can tell whether the source was used.
+pub(crate) fn guard_earlier_plan(steps: &mut [RecoveryStep]) {
+    for step in steps {
+        if step.id.kind() == Some(StepKind::MigrateApply) && step.before.is_empty() {
+            let statement = "no client has used the source since the verification, so the new cluster lacks no writes";
+            step.before.push(check_sessions("strays", statement));
+        }
+    }
+}
+
+pub(super) fn stop_time(here: SiteDatabase<'_>, scope: &MigrationScope) -> Estimate {
+    let clients = list_clients(here.blueprint, &scope.store);
+    let grace = clients.map(|client| client.grace.secs()).max().unwrap_or_default();
+    Estimate::up_to(
+        grace,
+        format!("{grace} s, the longest termination grace period of the clients"),
+    )
+}
+
+/// Makes the step that starts the clients wait until they serve.
+pub(super) fn opening_step(step: RecoveryStep, here: SiteDatabase<'_>, scope: &MigrationScope) -> RecoveryStep {
+    let slowest = list_clients(here.blueprint, &scope.store)
+        .map(|client| start_step(client, 1))
+        .max_by_key(|start| start.time);
+    let step = step
+        .after(check_serving(here))
+        .with_mark(Mark::Serves)
+        .with_estimate(slowest.map_or_else(|| pod_start_time(1), Estimate::from));
+    RecoveryStep {
+        limit: POD_LIMIT,
+        progress: here.site.diagnostic_commands(),
+        ..step
+    }
 }
 
 impl MigrationSteps<'_, '_> {
@@ -108,18 +167,6 @@ impl MigrationSteps<'_, '_> {
         self.builder.stage_objects(self.here.site, RecoveryStage::Settled, None)
     }
 
-    /// A missing permission or a webhook's refusal must show before the outage, not after the cutover.
-    fn check_applicable(&self) -> StepCheck {
-        self.objects()
-            .change_command(&["--dry-run"])
-            .into_check(
-                Expect::Succeeds,
-                "the API server would accept the changes of the cutover",
-            )
-            .required_in_dry_run()
-            .overrulable()
-    }
-
     fn rehearse(&mut self) {
         // These two steps have no postcondition, so that every attempt checks both servers again.
         let cluster = format!("clusters.postgresql.cnpg.io/{}", self.here.cluster.object());
@@ -144,7 +191,7 @@ impl MigrationSteps<'_, '_> {
                 "inspect",
                 "Check that the source can be migrated",
             )
-            .before([self.check_applicable()])
+            .before([check_applicable(self.builder, self.here)])
             .with_estimate(unknown_time(UNTIMED));
         self.add_reversible(inspect);
 
@@ -211,23 +258,18 @@ impl MigrationSteps<'_, '_> {
             self.builder.add_step(pause);
         }
 
-        let clients = list_clients(self.here.blueprint, &self.scope.store);
-        let grace = clients.map(|client| client.grace.secs()).max().unwrap_or_default();
         let stop = self
             .scripted(StepKind::MigrateStop, "stop", "Stop the clients")
-            .before([self.check_applicable()])
+            .before([check_applicable(self.builder, self.here)])
             .after([
                 SCRIPT.has_fact("stopped", "the clients have no pods"),
                 check_sessions("clients", "no other client that may write is connected to the source"),
             ])
             .with_mark(Mark::Stops)
-            .with_estimate(Estimate::up_to(
-                grace,
-                format!("{grace} s, the longest termination grace period of the clients"),
-            ))
+            .with_estimate(stop_time(self.here, self.scope))
             .cause(
                 "If another client is connected, stop it. If you overrule the check, hagen ends its sessions, and it \
-                 stays on the read-only source until you give it the new cluster's address.",
+                 cannot use its database until you give it the new cluster's address.",
             );
         self.add_reversible(stop);
         self.limit_session_wait();
@@ -268,14 +310,14 @@ impl MigrationSteps<'_, '_> {
                 "switch",
                 "Cut over: give the copied databases their real names",
             )
-            .note("Once this step renames the databases, the migration cannot be aborted.")
+            .note("This step first closes the source. Once it renames the databases, the migration cannot be aborted.")
             .before(self.builder.gitops_hold(site).map(|hold| hold.check_held()))
             .after([SCRIPT.has_fact("switched", "the new cluster has the databases")]);
         self.builder.add_step(switch);
 
         // Only the difference is applied, so the clients stay at 0 replicas. Nothing is pruned, so the instances keep
         // the NetworkPolicies by which they look for stray clients on the source. The stage also raises the epoch,
-        // which blocks older rendered output that would point the clients at the read-only source.
+        // which blocks older rendered output that would point the clients at the source.
         let change = StepAction::Apply {
             stage: RecoveryStage::Settled,
             call: self.objects().change_command(&[]),
@@ -284,27 +326,40 @@ impl MigrationSteps<'_, '_> {
         };
         let apply = self
             .step(StepKind::MigrateApply, "Point the clients at the new cluster")
+            // The script's first check records the facts that the other two checks read.
+            .before([
+                check_copy_is_current(),
+                SCRIPT.has_fact("switched", "the new cluster still has the databases"),
+                SCRIPT
+                    .prints_nothing(
+                        &["facts", "sourceUnknown"],
+                        "the source answers, so hagen knows that it has no writes that the new cluster lacks",
+                    )
+                    .overrulable(),
+            ])
             .with_action(change)
-            .after([self.objects().check_applied().check_once().overrulable()]);
+            .after([self.objects().check_applied().check_once().overrulable()])
+            .cause(format!(
+                "If the source has taken writes since the cutover, plan with --migrate {} --rollback, and then migrate \
+                 again. If you have emptied the new cluster yourself, raise metadata.epoch, apply, and plan again.",
+                self.scope.store
+            ));
         self.builder.add_step(apply);
     }
 
     fn start_clients(&mut self) {
-        let slowest = list_clients(self.here.blueprint, &self.scope.store)
-            .map(|client| start_step(client, 1))
-            .max_by_key(|start| start.time);
         let open = self
             .scripted(StepKind::MigrateOpen, "start-callers", "Start the clients")
             .after([SCRIPT.has_fact("opened", "the clients are scaled up")])
-            .after(check_serving(self.here))
-            .with_mark(Mark::Serves)
-            .with_estimate(slowest.map_or_else(|| pod_start_time(1), Estimate::from))
             .cause("Read the client's log. It may still have the source's host or login in a file or a Secret.");
-        self.builder.add_step(RecoveryStep {
-            limit: POD_LIMIT,
-            progress: self.here.site.diagnostic_commands(),
-            ..open
-        });
+        let mut open = opening_step(open, self.here, self.scope);
+        // People move the other clients at any later time, so each run checks again before it asks for that.
+        if self.scope.describe_manual_clients().is_some() {
+            open = open
+                .after([check_copy_is_current()])
+                .superseded_by([self.here.step_id(StepKind::MigrateRepoint)]);
+        }
+        self.builder.add_step(open);
 
         if let Some(clients) = self.scope.describe_manual_clients() {
             let repoint = self
@@ -363,7 +418,7 @@ impl MigrationSteps<'_, '_> {
 
         let mut notes = vec![
             "The plan's overlays/settled.yaml removes migrateFrom and raises the epoch. Copy it to your blueprint's \
-             overlays, render and commit. The previous rendered output would point the clients at the read-only source."
+             overlays, render and commit. The previous rendered output would point the clients at the source."
                 .to_owned(),
         ];
         if !self.scope.one_off_jobs.is_empty() {

@@ -5,6 +5,7 @@
 
 pub(crate) mod callers;
 pub(crate) mod migrate;
+pub(crate) mod rollback;
 pub(crate) mod scope;
 
 mod copy;
@@ -16,7 +17,7 @@ use super::builder::ProcedureBuilder;
 use super::intent::RestoreTarget;
 use super::site::SiteRole;
 use crate::assess::guided::is_replaceable;
-pub(crate) use script::{GuidedScript, MIGRATE_SCRIPT, SCRIPT};
+pub(crate) use script::{GuidedScript, MIGRATE_SCRIPT, ROLLBACK_SCRIPT, SCRIPT};
 use steps::RestoreSteps;
 
 pub(super) fn add_steps(builder: &mut ProcedureBuilder<'_>, target: &RestoreTarget) {

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::callers::DatabaseCallers;
 use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::migration::MigrationSource;
 use crate::blueprint::{Blueprint, ItemRef, Postgres, Service};
 use crate::plan::calls::needs_with_fallbacks;
 use crate::plan::migration::list_source_entries;
@@ -40,7 +41,11 @@ impl MigrationScope {
     pub(crate) fn new(blueprint: &Blueprint, name: &str) -> Option<Self> {
         let cluster = blueprint.postgres(name)?;
         let source = blueprint.migration_source(name)?;
-        let store = ItemRef::Postgres(name).to_string();
+        Some(Self::for_source(blueprint, cluster, source))
+    }
+
+    pub(super) fn for_source(blueprint: &Blueprint, cluster: &Postgres, source: &MigrationSource) -> Self {
+        let store = ItemRef::Postgres(&cluster.name).to_string();
 
         let callers = DatabaseCallers::find(blueprint, cluster);
         let mut one_off_jobs = callers.jobs;
@@ -66,7 +71,7 @@ impl MigrationScope {
             describe_wiring_gaps(blueprint, &store),
             describe_lockout(blueprint, cluster, &store),
         ];
-        Some(Self {
+        Self {
             wiring_warning: warnings
                 .into_iter()
                 .flatten()
@@ -80,7 +85,7 @@ impl MigrationScope {
             manual_clients,
             one_off_jobs,
             source_entries,
-        })
+        }
     }
 
     /// The clients that need manual steps, in words. If the blueprint knows no client, they all run elsewhere.
@@ -101,7 +106,7 @@ pub(super) fn list_clients<'a>(blueprint: &'a Blueprint, store: &'a str) -> impl
     services.filter(move |service| needs_with_fallbacks(service).iter().any(|need| need.reference == store))
 }
 
-/// The cluster's NetworkPolicy admits only the workloads that need it, and the source is read-only after the cutover.
+/// The cluster's NetworkPolicy admits only the workloads that need it, and the source is closed after the cutover.
 fn describe_lockout(blueprint: &Blueprint, cluster: &Postgres, store: &str) -> Option<String> {
     let is_open = blueprint.merged_cluster(cluster).keeps(KeptGroup::Network);
     if is_open || list_clients(blueprint, store).next().is_some() {

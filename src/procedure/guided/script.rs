@@ -1,10 +1,11 @@
-//! The scripts in a plan that do the work of a restore or a migration, and record what they have seen.
+//! The scripts in a plan that do the work of a restore, a migration or its rollback, and record what they have seen.
 
 use crate::procedure::call::{CommandCall, Expect, StepCheck};
 
 /// The paths in the plan.
 pub(crate) const SCRIPT: &str = "steps/restore.sh";
 pub(crate) const MIGRATE_SCRIPT: &str = "steps/migrate.sh";
+pub(crate) const ROLLBACK_SCRIPT: &str = "steps/rollback.sh";
 /// A copy that takes longer than expected is still faster than a new copy, so only a week ends it.
 const WEEK: u64 = 7 * 86_400;
 
@@ -12,6 +13,7 @@ const WEEK: u64 = 7 * 86_400;
 pub(crate) enum GuidedScript {
     Restore,
     Migrate,
+    Rollback,
 }
 
 impl GuidedScript {
@@ -20,6 +22,7 @@ impl GuidedScript {
         match self {
             Self::Restore => "restore",
             Self::Migrate => "migrate",
+            Self::Rollback => "rollback",
         }
     }
 
@@ -27,6 +30,7 @@ impl GuidedScript {
         let path = match self {
             Self::Restore => SCRIPT,
             Self::Migrate => MIGRATE_SCRIPT,
+            Self::Rollback => ROLLBACK_SCRIPT,
         };
         CommandCall::new(&["bash", path]).with_args(words).with_timeout(120)
     }

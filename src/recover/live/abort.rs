@@ -180,6 +180,8 @@ fn record_end<'a>(store: &JournalStore<'a>, print: &mut dyn FnMut(&str)) -> Resu
     } else if journal.is_final(store.saved) {
         let way = if store.saved.procedure.intent.restore.is_some() {
             "another restore"
+        } else if store.saved.procedure.intent.rollback.is_some() {
+            "another migration"
         } else {
             "a planned move"
         };

@@ -55,8 +55,8 @@ pub(crate) fn prepare_answer(
     if is_restore && !journal.has_event(&StepId::from(StepKind::DecideReplace), JournalEvent::Waits) {
         return Err(AnswerRefusal::NotReached);
     }
-    // The evidence of this decision is the measured rehearsal.
-    if step.id.kind() == Some(StepKind::DecideMigrate) && checks.is_empty() {
+    // The evidence of these decisions is the measured rehearsal, or the counted loss.
+    if matches!(step.id.kind(), Some(StepKind::DecideMigrate | StepKind::DecideRollback)) && checks.is_empty() {
         return Err(AnswerRefusal::NotReached);
     }
     let id = if is_objected {

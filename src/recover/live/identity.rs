@@ -128,6 +128,10 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
     if procedure.intent.restore.is_some() {
         return CheckResult::Yes;
     }
+    // A rollback starts from the epoch of its migration's overlay, which an interrupted migration has not applied.
+    if procedure.intent.rollback.is_some() && epoch + 1 == procedure.epoch {
+        return CheckResult::Yes;
+    }
     if epoch < procedure.epoch {
         // The first advice is to update the region, because a plan from the region's older blueprint would restore an
         // archive that has been replaced.

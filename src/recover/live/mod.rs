@@ -10,6 +10,7 @@ pub(crate) mod journal_store;
 pub(crate) mod lease;
 pub(crate) mod overtaken;
 pub(crate) mod ready;
+pub(crate) mod referrers;
 pub(crate) mod rehearse;
 pub(crate) mod run;
 

@@ -22,7 +22,7 @@ use serde_json::Value;
 use crate::blueprint::load::{self, Input, Loaded};
 use crate::blueprint::{Blueprint, Region};
 use crate::document::plain;
-use crate::procedure::intent::{Intent, NewRegion, RecoveryStage, SHARES, shares_traffic};
+use crate::procedure::intent::{Intent, NewRegion, RecoveryStage, RollbackTarget, SHARES, shares_traffic};
 use crate::procedure::restore::last_stage;
 use edit::{Notes, StageEditor};
 
@@ -216,6 +216,10 @@ fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mu
         edit.remove(&format!("postgres.{cluster}.migrateFrom"));
         return Ok(edit.fields);
     }
+    if let Some(target) = &intent.rollback {
+        return_to_source(&mut edit, target);
+        return Ok(edit.fields);
+    }
 
     // An earlier recovery may have left restore fields, which name the archive that it restored from.
     stores::remove_restore_fields(&mut edit);
@@ -256,6 +260,19 @@ fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mu
     Ok(edit.fields)
 }
 
+/// A blueprint that still has `migrateFrom` lacks the migration's overlay. The epoch must also pass that overlay's, or
+/// the cluster would accept the migration's rendered output. From epoch 4, the migration ends at 5, and the rollback
+/// ends at 6.
+fn return_to_source(edit: &mut StageEditor<'_>, target: &RollbackTarget) {
+    if edit.blueprint.migration_source(&target.cluster).is_some() {
+        let migrated = RecoveryStage::Settled.epoch(edit.blueprint.spec.metadata.epoch);
+        edit.set("metadata.epoch", RecoveryStage::Settled.epoch(migrated));
+    } else {
+        let path = format!("postgres.{}.migrateFrom", target.cluster);
+        edit.set(&path, serde_json::json!(target.source));
+    }
+}
+
 /// The region of a name that the intent may leave out. An unknown name is an error.
 fn find_region<'a>(blueprint: &'a Blueprint, name: Option<&str>) -> Result<Option<&'a Region>, String> {
     let Some(name) = name else { return Ok(None) };
@@ -288,6 +305,9 @@ fn overlay_title(intent: &Intent, stage: RecoveryStage) -> String {
     }
     if let Some(cluster) = &intent.migrate {
         return format!("The data was migrated to PostgreSQL {cluster}.");
+    }
+    if let Some(target) = &intent.rollback {
+        return format!("The migration to PostgreSQL {} was rolled back.", target.cluster);
     }
     let lost = intent.lost.as_deref().unwrap_or_default();
     let to = intent.to.as_deref().unwrap_or_default();

@@ -96,6 +96,7 @@ fn loss_intent(blueprint: &Blueprint, lost: &str, new: &str) -> Intent {
         }),
         restore: None,
         migrate: None,
+        rollback: None,
     }
 }
 
@@ -106,6 +107,7 @@ fn planned_intent(to: &str) -> Intent {
         new: None,
         restore: None,
         migrate: None,
+        rollback: None,
     }
 }
 

@@ -15,6 +15,10 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
         ));
     }
     if let Some(store) = &args.migrate {
+        if args.rollback {
+            let target = super::rollback::find_target(blueprint, store.trim(), args.from.as_deref())?;
+            return Ok(Intent::for_rollback(blueprint, target));
+        }
         let cluster = super::target::find_new_cluster(blueprint, store.trim())?;
         return Ok(Intent::for_migration(blueprint, &cluster.name));
     }
@@ -130,6 +134,7 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
         new,
         restore: None,
         migrate: None,
+        rollback: None,
     })
 }
 
@@ -164,6 +169,7 @@ fn intent_at_providers(args: &Plan, blueprint: &Blueprint) -> Result<Option<Inte
         new: Some(NewRegion::from_name(blueprint, reserve)),
         restore: None,
         migrate: None,
+        rollback: None,
     }))
 }
 

@@ -54,7 +54,8 @@ fn refusal_reason(args: &Run, root: &Path, saved: &SavedPlan) -> Option<String> 
     }
     if let Some(why) = stale::changed_source(root, saved).filter(|_| !args.keep_plan) {
         // After the cutover, the user removes `migrateFrom`. No migration can be planned from that blueprint.
-        if saved.procedure.migration.is_some() && directory::read_journal(root, saved, None).is_final(saved) {
+        // The same holds for a rollback, after which the user sets the field again.
+        if saved.procedure.intent.moves_clients() && directory::read_journal(root, saved, None).is_final(saved) {
             return None;
         }
         return Some(format!("{why}, or pass --keep-plan"));
@@ -146,7 +147,11 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
                 return Ok(ExitStatus::Ok);
             }
             RecoveryOutcome::Done => {
-                if let Some(facts) = RecoveryReport::new(&saved.procedure, &store.read_journal()).migration {
+                let report = RecoveryReport::new(&saved.procedure, &store.read_journal());
+                if let Some(facts) = report.rollback {
+                    print(&facts.summary().join("\n"));
+                }
+                if let Some(facts) = report.migration {
                     print(&facts.summary().join("\n"));
                     facts.rollback_sql.iter().for_each(|line| print(&format!("  {line}")));
                 }
@@ -161,7 +166,7 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
 }
 
 /// Makes sure that the journal and the lease go to the right cluster.
-fn identify_lease_cluster(store: &JournalStore<'_>) -> anyhow::Result<()> {
+pub(super) fn identify_lease_cluster(store: &JournalStore<'_>) -> anyhow::Result<()> {
     let found = store
         .lease_site()
         .map(|site| identity::identify_cluster(store, site))
@@ -211,6 +216,10 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
         Some(StepKind::DecideMigrate) => (
             "accept",
             "This stops the clients until the data is copied and verified.",
+        ),
+        Some(StepKind::DecideRollback) => (
+            "accept",
+            "This returns the clients to a server that lacks those writes.",
         ),
         _ => ("overrule this check", "What follows cannot be undone."),
     };

@@ -5,11 +5,14 @@ mod apply;
 mod choose;
 mod directory;
 mod intent;
+#[cfg(feature = "live")]
+mod leftovers;
 #[cfg_attr(not(feature = "live"), path = "live_absent.rs")]
 mod live;
 mod plan;
 #[cfg(feature = "live")]
 mod ready;
+mod rollback;
 mod show;
 #[cfg(feature = "live")]
 mod stale;
@@ -36,6 +39,10 @@ pub(crate) fn run(command: &Recover, output: &mut Console) -> Result<ExitStatus,
         #[cfg(not(feature = "live"))]
         Recover::Apply(_) => Err(live::absent()),
         Recover::Choose(args) => choose::run(args, output),
+        #[cfg(feature = "live")]
+        Recover::Leftovers(args) => leftovers::run(&args.directory, output),
+        #[cfg(not(feature = "live"))]
+        Recover::Leftovers(_) => Err(live::absent()),
         Recover::Status(args) => show::print_status(args, output),
         Recover::Report(args) => show::print_report(args, output),
     }

@@ -19,7 +19,7 @@ use crate::plan::Plan;
 use crate::plan::address::shell_word;
 use crate::plan::connections::composed::AWAITED_ADDRESS;
 use crate::procedure::apply::{FORMER, is_manifest};
-use crate::procedure::intent::RecoveryStage;
+use crate::procedure::intent::{Intent, RecoveryStage};
 use crate::procedure::step::Phase;
 use crate::procedure::{Inputs, Procedure, guided, hosted};
 use crate::recover::changes::ReversibleChanges;
@@ -87,6 +87,24 @@ impl PlanSources {
         }
         rendering::load_from_texts(texts, self.environment.as_deref())
     }
+
+    /// The blueprint from which a rollback starts, if the files still have `migrateFrom`. The migration may have
+    /// applied any part of its overlay, so the rollback must take back all of it.
+    fn load_migrated(&self, loaded: &Loaded, intent: &Intent) -> Result<Option<Blueprint>, Failure> {
+        let Some((target, blueprint)) = intent.rollback.as_ref().zip(loaded.blueprint.as_ref()) else {
+            return Ok(None);
+        };
+        if blueprint.migration_source(&target.cluster).is_none() {
+            return Ok(None);
+        }
+        let migration = Intent::for_migration(blueprint, &target.cluster);
+        let overlays = stages::build_overlays(loaded, &migration).map_err(Failure::new)?;
+        let migrated = self.load_stage(overlays.stages.last())?.blueprint;
+        migrated.map(Some).ok_or_else(|| {
+            Failure::new("the blueprint is not valid without `migrateFrom`, so it is not the one that was migrated")
+                .hint("plan from the files that the migration was planned from")
+        })
+    }
 }
 
 /// The names of the copies of some inputs.
@@ -123,6 +141,8 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
     {
         new.balancer = Some(name.trim().trim_end_matches('.').to_lowercase());
     }
+    let migrated = plan_sources.load_migrated(&loaded, &intent)?;
+    let blueprint = migrated.as_ref().unwrap_or(blueprint);
     super::target::require_images(blueprint, &intent)?;
     let mut overlays = stages::build_overlays(&loaded, &intent).map_err(Failure::new)?;
     if blueprint.is_run_by_providers() {
@@ -361,7 +381,7 @@ fn save_plan(
             script.map_err(|error| templates::render_failure(&[error]))?,
         );
     }
-    let scripts = migrate::render_scripts(&engine, deployed, &saved.procedure, &saved.short_id());
+    let scripts = migrate::render_scripts(&engine, deployed, stages, &saved.procedure, &saved.short_id());
     files.extend(scripts.map_err(|error| templates::render_failure(&[error]))?);
     let successors = restore::render_successor_scripts(&engine, deployed, stages, &saved.procedure);
     files.extend(successors.map_err(|error| templates::render_failure(&[error]))?);
@@ -452,6 +472,10 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
     ));
     if procedure.migration.is_some() {
         output.note("the run measures the outage in a rehearsal beside production, and then waits for your approval");
+        return output.note(&format!("next: hagen recover run {}", shell_word(&named)));
+    }
+    if procedure.intent.rollback.is_some() {
+        output.note("the run counts the rows that would stay behind, and then waits for your approval");
         return output.note(&format!("next: hagen recover run {}", shell_word(&named)));
     }
     let only_copies = procedure.steps.iter().all(|step| step.phase == Phase::Copy);

@@ -132,6 +132,12 @@ pub(crate) fn run(args: &Ready, output: &mut Console) -> Result<ExitStatus, Fail
         return Err(Failure::new("only a rehearsal shows whether a migration works")
             .hint("use `hagen recover run --drill`, which leaves production running"));
     }
+    if saved.procedure.intent.rollback.is_some() {
+        return Err(
+            Failure::new("only the first step of a rollback shows whether it would work")
+                .hint("use `hagen recover run --drill`, which leaves production running"),
+        );
+    }
     let results = collect_results(args, &root, &JournalStore::new(&saved, &root))?;
     let readiness = Readiness {
         procedure: &saved.procedure,

@@ -46,7 +46,7 @@ pub(super) fn without_epoch(object: &Value) -> Value {
 }
 
 /// Reads the objects of a rendered `REGION/kubernetes`.
-pub(super) fn read_objects(directory: &Path) -> anyhow::Result<NamedObjects> {
+pub(crate) fn read_objects(directory: &Path) -> anyhow::Result<NamedObjects> {
     let read = |name: &str| {
         let file = directory.join(name);
         let bytes = Os

@@ -13,6 +13,7 @@ use std::path::Path;
 use anyhow::{bail, ensure};
 use serde_json::Value;
 
+pub(super) use change::read_objects;
 use change::{NamedObjects, ObjectChange, WriteOrder, epoch_of, without_epoch};
 pub(crate) use kubectl::ApplyTarget;
 
@@ -42,8 +43,8 @@ pub(crate) struct StageApply<'a> {
 impl<'a> StageApply<'a> {
     pub(crate) fn read(trees: &StageTrees<'_>, target: ApplyTarget<'a>) -> anyhow::Result<Self> {
         let terms = selector::parse_selector(trees.selector)?;
-        let former = trees.from.map(change::read_objects).transpose()?.unwrap_or_default();
-        let mut changes = change::pair_objects(former, change::read_objects(trees.to)?);
+        let former = trees.from.map(read_objects).transpose()?.unwrap_or_default();
+        let mut changes = change::pair_objects(former, read_objects(trees.to)?);
         changes.retain(|change| terms.iter().all(|term| term.matches(&change.new)));
         changes.retain(|change| trees.skipped_kinds.iter().all(|kind| change.new["kind"] != *kind));
         ensure!(

@@ -116,6 +116,7 @@ fn plan_system(number: usize) -> Plans {
             new: None,
             restore: None,
             migrate: None,
+            rollback: None,
         };
         let procedure = Procedure::new(
             &plan,

@@ -195,6 +195,9 @@ impl Stepper<'_> {
         if step.id.kind() == Some(StepKind::DecideMigrate) {
             return Err(self.migration_question());
         }
+        if step.id.kind() == Some(StepKind::DecideRollback) {
+            return Err(self.rollback_question());
+        }
         if step.id.kind() == Some(StepKind::DecideLost) {
             let (objections, overrulable) = self.upcoming_objections();
             return Err(Halt::Waits(objections, overrulable));

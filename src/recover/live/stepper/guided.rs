@@ -11,9 +11,11 @@ use crate::procedure::step::RecoveryStep;
 use crate::procedure::step_id::StepKind;
 use crate::recover::approved::ApprovalItem;
 use crate::recover::journal::{DORMANT, JournalEvent};
+use crate::recover::live::referrers::SourceReferrers;
 use crate::recover::migrated::MigrationFacts;
 use crate::recover::report::format_millis;
 use crate::recover::restored::RestoreFacts;
+use crate::recover::rolled_back::RollbackFacts;
 
 fn evidence_items(lines: Vec<String>) -> Vec<ApprovalItem> {
     lines.into_iter().map(ApprovalItem::of_evidence).collect()
@@ -23,6 +25,8 @@ impl Stepper<'_> {
     const fn script(&self) -> GuidedScript {
         if self.store.saved.procedure.migration.is_some() {
             GuidedScript::Migrate
+        } else if self.store.saved.procedure.intent.rollback.is_some() {
+            GuidedScript::Rollback
         } else {
             GuidedScript::Restore
         }
@@ -55,7 +59,7 @@ impl Stepper<'_> {
     fn call_script(&self, call: &CommandCall) -> anyhow::Result<String> {
         match self.script() {
             GuidedScript::Restore => self.store.executor.output(call),
-            GuidedScript::Migrate => self.store.executor.script_output(call),
+            GuidedScript::Migrate | GuidedScript::Rollback => self.store.executor.script_output(call),
         }
     }
 
@@ -105,9 +109,24 @@ impl Stepper<'_> {
 
     /// The evidence that people see at the decision to migrate.
     pub(super) fn migration_question(&self) -> Halt {
-        match self.migration_facts().and_then(|facts| facts.evidence()) {
+        let Some(mut evidence) = self.migration_facts().and_then(|facts| facts.evidence()) else {
+            return step_failure("no rehearsal has measured the outage; abort, and run again");
+        };
+        // The search reads the whole cluster, so a run that waits does not repeat it.
+        let known = self.lock_state().source_referrers.clone();
+        let referrers = known.or_else(|| SourceReferrers::find_evidence(self.store));
+        self.lock_state().source_referrers.clone_from(&referrers);
+
+        evidence.extend(referrers.unwrap_or_default());
+        Halt::Waits(evidence.join("\n"), evidence_items(evidence))
+    }
+
+    /// The loss that people see at the decision to roll a migration back.
+    pub(super) fn rollback_question(&self) -> Halt {
+        let facts = RollbackFacts::new(&self.store.saved.procedure, &self.store.read_journal(), None);
+        match facts.and_then(|facts| facts.evidence()) {
             Some(evidence) => Halt::Waits(evidence.join("\n"), evidence_items(evidence)),
-            None => step_failure("no rehearsal has measured the outage; abort, and run again"),
+            None => step_failure("the rows that would stay behind are not counted; abort, and run again"),
         }
     }
 

@@ -91,6 +91,8 @@ pub(crate) struct StepperState<'a> {
     identified: BTreeSet<String>,
     /// The last printed line, by step id.
     last_printed: BTreeMap<String, String>,
+    /// The sentences about the workloads that refer to the source of a migration.
+    source_referrers: Option<Vec<String>>,
 }
 
 pub(crate) struct Stepper<'a> {

@@ -190,6 +190,7 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
                 new: None,
                 restore: None,
                 migrate: None,
+                rollback: None,
             };
             let recovery = outline_plan(plan, &format!("move-to-{name}"), &intent, &["--planned", "--to", name]);
             push(
@@ -207,6 +208,7 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             new: Some(NewRegion::from_name(blueprint, name)),
             restore: None,
             migrate: None,
+            rollback: None,
         };
         let flags = ["--lost", home, "--to", name];
         let recovery = has_plans.then(|| outline_plan(plan, &format!("reserve-{name}"), &intent, &flags));
