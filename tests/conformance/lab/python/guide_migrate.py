@@ -134,7 +134,7 @@ def subchart(me):
     migrating.expect_writes_to_source(me, "after the rehearsal, the service still writes to the source")
 
     page.follow(MIGRATE_WITH_HELM, *SETTLE)
-    expect(migrating.is_read_only(me), "the source outlasts its subchart, and is read-only")
+    expect(migrating.is_closed(me), "the source outlasts its subchart, and is closed")
 
     page.follow(REMOVE_SUBCHART)
     expect_migrated(me)

@@ -103,8 +103,8 @@ def migrate(me):
 
     migrating.expect_every_write(me, me.east.sql, "4.2 the new cluster has every acknowledged write")
     expect(client_sql(me, "SHOW server_version").startswith("18."), "4.2 the service uses PostgreSQL 18")
-    started = source_sql(me, "SELECT pg_postmaster_start_time()")
-    expect(started == me.source_started and migrating.is_read_only(me), "4.2 the source has never restarted, and stays read-only", started)
+    started = source_sql(me, "SELECT pg_postmaster_start_time()", database="postgres")
+    expect(started == me.source_started and migrating.is_closed(me), "4.2 the source has never restarted, and is closed", started)
     policy = me.east.kubectl("get", f"pv/{me.volume}", "--output=jsonpath={.spec.persistentVolumeReclaimPolicy}")
     expect(policy == "Retain" and me.volume in report["keptVolumes"], "the source's volume is retained and reported", report)
     operated.no_difference(me, me.east)
@@ -151,19 +151,11 @@ def measured_restore_passes(me):
 
 
 def roll_back(me):
-    """Follows the report: its statements on the source, then the blueprint with `migrateFrom` and the raised epoch."""
-    statements = re.search(r"```sql\n(.*?)```", me.type("hagen recover report migration"), re.DOTALL)[1]
-    source_sql(me, statements, me.source.user)
-    settled = (me.home / me.files.pop()).read_text(encoding="utf-8")
-    epoch = re.search(r"epoch: \d+", settled)[0]
-    takeover.add_overlay(me, "rollback.yaml", f"metadata: {{{epoch}}}\n")
-    takeover.render(me)
-    me.east.apply(me.home / "out")
-    migrating.wait_for_rollout(me)
+    migrating.roll_back(me, "rollback", "--from migration", says="added or changed")
 
     # A rollback loses the writes since the cutover, so only later writes count.
     me.east.kubelet.writes.write_bytes(b"")
-    migrating.expect_writes_to_source(me, "after the report's rollback, the service writes to the source again")
+    migrating.expect_writes_to_source(me, "after the owner's rollback, the service writes to the source again")
 
 
 PARTS = [start_without_hagen, import_with_proposal, apply_the_proposal, drill, migrate, answers_agree, migrating.no_password_is_shown,

@@ -178,7 +178,7 @@ def kill_at_each_step(me):
 
 def second_migration(me):
     """The user sets `migrateFrom` again and makes the source writable, so only the tables are in the way."""
-    source_sql(me, "ALTER DATABASE orders RESET default_transaction_read_only", database="postgres")
+    source_sql(me, "ALTER DATABASE orders ALLOW_CONNECTIONS true; ALTER DATABASE orders RESET default_transaction_read_only", database="postgres")
     takeover.add_overlay(me, "again.yaml", f"postgres:\n  main:\n    {SOURCE}")
     takeover.render(me)
     migrating.deploy(me)

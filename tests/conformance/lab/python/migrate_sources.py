@@ -111,7 +111,7 @@ def both_databases_have_moved(me):
     expect(altered == "1", "5.1 that login can alter its tables and other objects", altered)
     second = client_sql(me, "ALTER TABLE totals ADD note text; SELECT count(*), min(ascii(letter)), getdatabaseencoding() FROM totals", "--dbname=reports")
     expect(second == "100|233|LATIN1", "5.1 the second database has its rows and its encoding, and that login can alter its table", second)
-    expect(migrating.is_read_only(me) and migrating.is_read_only(me, "reports"), "5.1 both databases of the source stay read-only")
+    expect(migrating.is_closed(me) and migrating.is_closed(me, "reports"), "5.1 both databases of the source are closed")
     helpers = me.east.sql("SELECT concat(to_regnamespace('metric_helpers'), to_regnamespace('user_management'), to_regproc('set_user'))")
     expect(not helpers, "5.2 with `skip`, the migration has passed and left the helpers behind", helpers)
 

@@ -7,7 +7,7 @@ import time
 import takeover
 from migration_lab import SOURCES
 from nodes import is_ready
-from on_call import expect
+from on_call import OnCall, expect
 from postgres import wait
 from regions import PATIENCE, SERVICE
 
@@ -64,6 +64,10 @@ def start_source(me, source):
 
 def is_read_only(me, database=None):
     return source_sql(me, "SHOW transaction_read_only", me.source.user, database) == "on"
+
+
+def is_closed(me: OnCall, database: str | None = None) -> bool:
+    return source_sql(me, f"SELECT datallowconn FROM pg_database WHERE datname = '{database or me.source.database}'", database="template1") == "f"
 
 
 # --- the client
@@ -148,7 +152,7 @@ def rehearse_and_approve(me):
 
 
 def finish(me):
-    """From the approval until the blueprint without `migrateFrom` is applied, without a GitOps tool."""
+    """From the approval until the blueprint with the plan's overlay is applied, without a GitOps tool."""
     me.run(says="WAITS   git.merge")
     me.files.append(f"{me.directory}/overlays/settled.yaml")
     takeover.render(me)
@@ -156,6 +160,14 @@ def finish(me):
     me.run(status=0)
     me.east.apply(me.home / "out")
     wait_for_rollout(me)
+
+
+def roll_back(me: OnCall, directory: str, flags: str = "", says: str = "") -> None:
+    """The approval must contain `says`."""
+    me.plan(f"--migrate postgres.main --rollback {flags}", directory)
+    me.run(says=says)
+    me.approve("decide.rollback", confirm="main")
+    finish(me)
 
 
 def no_password_is_shown(me):

@@ -60,12 +60,12 @@ class PlainLab:
         self.target.sql("CREATE ROLE shop LOGIN PASSWORD :'password'; CREATE DATABASE shop OWNER shop")
         self.script = None
 
-    def plan(self, **cluster):
+    def plan(self, *flags, **cluster):
         """Plans a migration with these fields of postgres.main."""
         directory = pathlib.Path(tempfile.mkdtemp(dir=self.home))
         overlay = directory / "overlay.yaml"
         overlay.write_text(json.dumps({"apiVersion": "hagen.dev/v1", "kind": "Overlay", "postgres": {"main": cluster}}), encoding="utf-8")
-        words = [os.environ["HAGEN"], "recover", "plan", BLUEPRINT, overlay, "--migrate", "postgres.main", "-o", directory / "plan"]
+        words = [os.environ["HAGEN"], "recover", "plan", BLUEPRINT, overlay, "--migrate", "postgres.main", *flags, "-o", directory / "plan"]
         done = subprocess.run(words, capture_output=True, text=True, check=False)
         if done.returncode:
             raise Failure(f"hagen recover plan: {done.stdout}{done.stderr}")
