@@ -10,14 +10,15 @@ use super::step_id::{StepId, StepKind};
 use crate::blueprint::{Postgres, PostgresRuntime, names};
 
 /// The steps after which another server takes a database's writes.
-const CHANGING_STEPS: [StepKind; 4] = [
+const CHANGING_STEPS: [StepKind; 5] = [
     StepKind::RestoreReplace,
     StepKind::MigrateSwitch,
+    StepKind::RollbackSource,
     StepKind::PgPromote,
     StepKind::PgRestore,
 ];
 
-/// A PostgreSQL cluster that a plan promotes, restores or fills in the primary region.
+/// A PostgreSQL cluster that a plan promotes, restores, fills or leaves for its source, in the primary region.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ChangedDatabase {
@@ -25,7 +26,7 @@ pub(crate) struct ChangedDatabase {
     pub name: String,
     /// The step that makes the new server current.
     pub step: StepId,
-    /// There is none for a provider's database, or for one on hosts.
+    /// There is none for a provider's database, for one on hosts, or for the source of a migration.
     pub object: Option<ServerObject>,
 }
 
@@ -63,10 +64,11 @@ pub(super) fn list_databases(builder: &ProcedureBuilder<'_>) -> Vec<ChangedDatab
     for cluster in &builder.blueprint.postgres {
         let ids = CHANGING_STEPS.map(|kind| builder.database(cluster, &site).step_id(kind));
         if let Some(step) = builder.steps.iter().find(|step| ids.contains(&step.id)) {
+            let returns_to_source = builder.intent.rollback.is_some();
             databases.push(ChangedDatabase {
                 name: cluster.name.clone(),
                 step: step.id.clone(),
-                object: server_object(cluster),
+                object: server_object(cluster).filter(|_| !returns_to_source),
             });
         }
     }

@@ -84,12 +84,12 @@ fn note_manual_work(store: &JournalStore<'_>) -> anyhow::Result<()> {
         }
     }
 
-    let mut promotions = procedure
-        .steps
-        .iter()
-        .filter(|step| step.irreversible && step.phase == Phase::Failover);
-    if let Some(promotion) = promotions.find(|step| has_visible_result(store, step)) {
-        store.log(&promotion.id, JournalEvent::Found, "")?;
+    // The new region of a rebuild may not exist yet, and its steps come after the point of no return anyway.
+    let is_first_change =
+        |step: &&RecoveryStep| step.irreversible && matches!(step.phase, Phase::Failover | Phase::Replace);
+    let mut irreversible_steps = procedure.steps.iter().filter(is_first_change);
+    if let Some(step) = irreversible_steps.find(|step| has_visible_result(store, step)) {
+        store.log(&step.id, JournalEvent::Found, "")?;
         // The caller reports a copy that cannot be written.
         let _ = store.sync();
     }

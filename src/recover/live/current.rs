@@ -52,6 +52,8 @@ impl CurrentServer {
 pub(super) enum ServerChange {
     Restore,
     Migration,
+    /// The source of a migration is current again.
+    Rollback,
     /// A failover or a planned move to the region that has the record.
     Promotion,
     /// An operation of a later release.
@@ -63,8 +65,10 @@ impl ServerChange {
     pub(super) const fn of_plan(procedure: &Procedure) -> Self {
         if procedure.intent.restore.is_some() {
             Self::Restore
-        } else if procedure.intent.is_guided() {
+        } else if procedure.intent.migrate.is_some() {
             Self::Migration
+        } else if procedure.intent.rollback.is_some() {
+            Self::Rollback
         } else {
             Self::Promotion
         }

@@ -171,7 +171,7 @@ fn changes_server(procedure: &Procedure, entry: &JournalEntry) -> bool {
     }
     let step = StepId::from_stored(&entry.step);
     let is_unexpected = match step.kind() {
-        Some(StepKind::RestoreReplace | StepKind::MigrateSwitch) => true,
+        Some(StepKind::RestoreReplace | StepKind::MigrateSwitch | StepKind::RollbackSource) => true,
         // The journal lies in the region that is promoted, so two plans for regions agree on the result.
         Some(StepKind::PgPromote | StepKind::PgRestore) => procedure.intent.is_guided(),
         _ => false,

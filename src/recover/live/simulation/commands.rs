@@ -115,6 +115,9 @@ impl ClusterRequest<'_> {
             ["deployments,horizontalpodautoscalers", ..] => r#"{"items":[{"kind":"Deployment"}]}"#.to_owned(),
             ["deployments", ..] if region.runs_services => format!("Deployment/api wanted=2 epoch={epoch}"),
             ["namespace" | "pods" | "events" | "deployments", ..] => String::new(),
+            [_, "--ignore-not-found", "--output=json"] => {
+                format!(r#"{{"metadata":{{"uid":"{}"}}}}"#, region.site.region)
+            }
             _ if has("wanted=") => {
                 let pods = [state.fenced.is_none(), self.world.runs(self.region, self.database)];
                 format!(

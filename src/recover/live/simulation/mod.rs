@@ -8,5 +8,6 @@ mod operator;
 mod oracle;
 mod random;
 mod scheduler;
+mod sequences;
 mod tests;
 mod world;

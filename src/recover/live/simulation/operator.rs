@@ -301,7 +301,9 @@ impl SimulatedOperator<'_> {
     /// Ends the attempt and runs the commands that go back, if hagen allows it.
     fn abort(&self) -> bool {
         let ended = self.start(HUNG, u64::MAX, |store| {
-            let changes = abort::end_attempt(store, &mut |_| {}).ok()?;
+            let abort::AttemptEnd::Aborted { changes, .. } = abort::end_attempt(store, &mut |_| {}).ok()? else {
+                return Some(());
+            };
             let is_shared = store.sync().is_ok();
             {
                 let mut state = self.simulation.lock();
