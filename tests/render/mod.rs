@@ -10,6 +10,7 @@ mod drills;
 mod escaping;
 mod examples;
 mod existing_cluster;
+mod free_space;
 mod gitops;
 mod invariants;
 mod machines;

@@ -348,11 +348,17 @@ room() {
         case $option in PGBACKREST_SET=*) backup=${option#*=} ;; esac
     done
     known=$("${pgbackrest[@]}" --output=json info) || fail 'the repositories cannot be read'
+    # mawk's print would write 2 GiB as 2.14748e+09.
     need=$({ grep -o '"repository":{[^}]*},"size":[0-9]*},"label":"[^"]*"' <<< "$known" || true; } |
-        sed 's/.*"size":\([0-9]*\)},"label":"\(.*\)"/\1 \2/' | awk -v backup="$backup" '(backup == "" || $2 == backup) && $1 > most { most = $1 } END { print most + 0 }')
-    # If no backup matches, the restore reports it.
-    [ "$need" -gt 0 ] || return 0
-    free=$(df --output=avail --block-size=1 -- "$1" | tail -n 1)
+        sed 's/.*"size":\([0-9]*\)},"label":"\(.*\)"/\1 \2/' | awk -v backup="$backup" '(backup == "" || $2 == backup) && $1 > most { most = $1 } END { printf "%.0f\n", most }')
+    [[ $need =~ ^[0-9]{1,18}$ ]] || refuse "the size of the backup is not a number of bytes: $need"
+    if [ "$need" = 0 ]; then
+        # If no backup matches, the restore reports it.
+        [[ $known = *"\"label\":\"${backup:+$backup\"}"* ]] || return 0
+        refuse 'pgbackrest info does not give the size of the backup as a number, so the free space cannot be checked'
+    fi
+    free=$(df --output=avail --block-size=1 -- "$1" | tail -n 1 | tr -d ' ')
+    [[ $free =~ ^[0-9]{1,18}$ ]] || refuse "the free space of $1 is not a number of bytes: $free"
     [ "$free" -ge "$need" ] || refuse "$1 has $((free >> 20)) MiB free, and the backup has $((need >> 20)) MiB, without WAL: make room there, or mount another volume"
 }
 
