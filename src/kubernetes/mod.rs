@@ -3,6 +3,7 @@
 pub(crate) mod backup_clues;
 pub(crate) mod cloudnative_defaults;
 pub(crate) mod cloudnative_instances;
+pub(crate) mod config_references;
 pub(crate) mod data_hints;
 pub(crate) mod deployers;
 pub(crate) mod external_dns;

@@ -156,3 +156,40 @@ fn an_assumed_namespace_is_printed() {
         &["import again with `--namespace`"],
     );
 }
+
+#[test]
+fn the_plugin_gets_the_variables_that_in_tree_barman_had() {
+    let cluster =
+        format!("{IN_TREE}  envFrom: [{{configMapRef: {{name: proxy}}}}, {{secretRef: {{name: s3}}, prefix: AWS_}}]\n");
+    let proxy = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: proxy, namespace: shop}, \
+                 data: {HTTPS_PROXY: 'http://proxy:3128'}}\n";
+    let secret = "---\n{apiVersion: v1, kind: Secret, metadata: {name: s3, namespace: shop}, \
+                  stringData: {SESSION_TOKEN: hunter2}}\n";
+    import(
+        &format!("{cluster}{proxy}"),
+        &["stays in `stores`", "lack the keys of the Secret s3"],
+    );
+
+    let shell = import(&format!("{cluster}{proxy}{secret}"), &["taken over as postgres.db"]);
+    assert!(!shell.read("b.yaml").contains("hunter2"));
+    assert_eq!(
+        shell.object(MAIN, "ObjectStore", "db")["spec"]["instanceSidecarConfiguration"]["env"],
+        json!([
+            {"name": "AWS_SESSION_TOKEN", "valueFrom": {"secretKeyRef": {"name": "s3", "key": "SESSION_TOKEN"}}},
+            {"name": "HTTPS_PROXY", "valueFrom": {"configMapKeyRef": {"name": "proxy", "key": "HTTPS_PROXY"}}},
+        ])
+    );
+}
+
+#[test]
+fn the_alerts_on_the_metrics_of_in_tree_barman_are_named() {
+    let alert = "---\n{apiVersion: monitoring.coreos.com/v1, kind: PrometheusRule, \
+                 metadata: {name: backups, namespace: shop}, \
+                 spec: {groups: [{name: db, rules: [{alert: Failed, \
+                 expr: 'cnpg_collector_last_failed_backup_timestamp > 0'}]}]}}";
+    import(IN_TREE, &["with `barman_cloud_cloudnative_pg_io_` in those names."]);
+    import(
+        &format!("{IN_TREE}{alert}"),
+        &["at least in the PrometheusRule backups"],
+    );
+}

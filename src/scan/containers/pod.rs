@@ -1,9 +1,9 @@
 //! The pod of a workload, with its volumes and the objects that it mounts.
 
 use crate::document::Node;
+pub(crate) use crate::kubernetes::config_references::{ConfigReference, is_within};
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::objects::Object;
-use crate::scan::shell::expansion::basename;
 
 /// The sources of volumes that end with their pod.
 const POD_BOUND: [&str; 7] = [
@@ -74,49 +74,8 @@ impl<'a, T: ObjectTree> WorkloadPod<'a, T> {
 
     /// The ConfigMaps and Secrets behind a mount.
     pub(crate) fn mounted_objects(&self, mount: &T) -> impl Iterator<Item = ConfigReference<'a, T>> + use<'a, T> {
-        let volume = self.volume(mount.text("name"));
-        let holders = volume.at("projected.sources").items().iter().chain([volume]);
-        holders.filter_map(|holder| ConfigReference::find(holder, ""))
+        ConfigReference::in_volume(self.volume(mount.text("name")))
     }
-}
-
-/// A reference to a ConfigMap or a Secret.
-pub(crate) struct ConfigReference<'a, T> {
-    pub kind: &'static str,
-    pub name: &'a str,
-    pub source: &'a T,
-}
-
-impl<'a, T: ObjectTree> ConfigReference<'a, T> {
-    /// Reads the field `configMap` or `secret` with this suffix.
-    pub(crate) fn find(holder: &'a T, suffix: &str) -> Option<Self> {
-        [("ConfigMap", "configMap"), ("Secret", "secret")]
-            .into_iter()
-            .find_map(|(kind, field)| {
-                let source = holder.child(&format!("{field}{suffix}"));
-                Some(Self {
-                    kind,
-                    name: source.at("name").string().or(source.at("secretName").string())?,
-                    source,
-                })
-            })
-    }
-
-    /// The name of the file as which a mount shows an entry. `items` and `subPath` may hide it.
-    pub(crate) fn file_name(&self, mount: &'a T, key: &'a str) -> Option<&'a str> {
-        let path = match self.source.at("items").items() {
-            [] => key,
-            items => items.iter().find(|item| item.text("key") == key)?.text("path"),
-        };
-        match mount.text("subPath") {
-            part if part == path => Some(basename(mount.text("mountPath"))),
-            part => (part.is_empty() || is_within(path, part)).then(|| basename(path)),
-        }
-    }
-}
-
-pub(crate) fn is_within(path: &str, directory: &str) -> bool {
-    !directory.is_empty() && std::path::Path::new(path).starts_with(directory)
 }
 
 /// The name of the volume that holds a path of a container.

@@ -84,7 +84,8 @@ fn entry_keys(object: &impl ObjectTree) -> impl Iterator<Item = &str> {
         .map(|(key, _)| key)
 }
 
-fn entry_text<'a>(object: &'a impl ObjectTree, key: &str) -> Option<Cow<'a, str>> {
+/// The value of a key in a ConfigMap or a Secret.
+pub(crate) fn entry_text<'a>(object: &'a impl ObjectTree, key: &str) -> Option<Cow<'a, str>> {
     let plain = object.at("stringData").child(key).string();
     let data = object.at("data").child(key).string();
     if plain.is_some() || object.text("kind") != "Secret" {

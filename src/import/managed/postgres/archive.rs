@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::destination::take_destination;
+use super::in_tree::{describe_renamed_metrics, list_imported_variables};
 use super::takeover::ClusterTakeover;
 use super::written::WrittenObject;
 use crate::blueprint::ItemRef;
@@ -139,6 +140,8 @@ impl ClusterTakeover {
              remove `backup.barmanObjectStore`. Do not remove the field yourself: the operator would discard WAL.",
         );
 
+        self.warn(&describe_renamed_metrics(objects));
+
         let server = configuration.shift_remove("serverName");
         let mut store = WrittenObject {
             metadata: JsonFields::new(),
@@ -146,6 +149,18 @@ impl ClusterTakeover {
         };
         insert_nonempty(&mut store.spec, "configuration", configuration);
         insert_nonempty(&mut store.spec, "retentionPolicy", retention);
+        let variables = list_imported_variables(objects, self.spec.get("envFrom").unwrap_or(&Value::Null))?;
+        if !variables.is_empty() {
+            self.note(
+                "The plugin does not read `spec.envFrom`, so `instanceSidecarConfiguration.env` lists the keys of \
+                 those objects. Add any later key to that list.",
+            );
+            insert_nonempty(
+                &mut store.spec,
+                "instanceSidecarConfiguration",
+                json!({"env": variables}),
+            );
+        }
         let name = self.free_name(objects, "ObjectStore");
         Ok(BarmanArchive { name, store, server })
     }

@@ -5,6 +5,7 @@
 mod archive;
 mod cluster;
 mod destination;
+mod in_tree;
 mod schedule;
 mod takeover;
 mod written;
