@@ -130,6 +130,11 @@ impl KeyMeaning {
     }
 }
 
+/// `DB_PASSWORD` for `DB_PASSWORD_FILE` or `DB_PASSWORD__FILE`, which name a file with the value of that variable.
+pub(crate) fn file_variable_stem(name: &str) -> Option<&str> {
+    Some(name.strip_suffix("_FILE")?.trim_end_matches('_'))
+}
+
 /// Whether a setting makes a program keep its data in a file of SQLite.
 pub(crate) fn selects_sqlite(name: &str, value: &str) -> bool {
     let driver = value

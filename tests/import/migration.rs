@@ -4,13 +4,26 @@ use crate::support::Shell;
 
 const SOURCES: &str = include_str!("sources.yaml");
 const IMPORT: &str = "import in.yaml --managed -o b.yaml";
-const OVERLAY: &str = "b.migration.yaml";
+pub(super) const OVERLAY: &str = "b.migration.yaml";
+pub(super) const ORDERS: &str = include_str!("orders.yaml");
 
 fn import(manifests: &str, printed: &str) -> Shell {
     let shell = Shell::new();
     shell.write("in.yaml", manifests);
     shell.run(IMPORT).exits(0).prints(printed).lacks("hunter2");
     assert!(!shell.read(OVERLAY).contains("hunter2"));
+    shell
+}
+
+/// Imports the manifests, names the bucket, and adds the overlay `o.yaml` with these fields.
+pub(super) fn propose(manifests: &str, fields: &str) -> Shell {
+    let shell = import(manifests, "is proposed");
+    shell.edit(OVERLAY, "<bucket>", "shop-backups");
+    let objectives = "objectives: {availability: 99%, rto: 4h, rpo: 1h}";
+    shell.write(
+        "o.yaml",
+        &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{objectives}\n{fields}\n"),
+    );
     shell
 }
 

@@ -1,9 +1,11 @@
 //! `hagen import`. The consumer `shop` runs it against a real API server.
 
+mod client_files;
 mod clusters;
 mod managed;
 mod migration;
 mod objectives;
+mod source_servers;
 
 use crate::support::{RunResult, Shell};
 

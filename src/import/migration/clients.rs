@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::address::ConnectionPart;
 use super::connections::{SourceConnection, find_connections, names_database_address};
 use super::server::{POOLER_WORDS, SourceServer};
 use super::variables::{ContainerInputs, ReadValue, read_containers};
@@ -27,6 +28,10 @@ pub(super) struct SourceClient {
 impl SourceClient {
     pub(super) fn connections(&self) -> impl Iterator<Item = &SourceConnection> {
         self.containers.iter().flat_map(|(_, connections)| connections)
+    }
+
+    pub(super) fn names_host(&self) -> bool {
+        self.connections().any(|it| it.value(ConnectionPart::Host).is_some())
     }
 
     /// A Secret that two servers share gives a workload a need on both. Its visible settings show which one it uses.

@@ -11,6 +11,7 @@ use super::variables::{KeyInSecret, ReadValue};
 use crate::blueprint::cloudnative::PORT;
 use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::names::SQL_ROLES;
+use crate::import::needs::is_reader_host;
 use crate::import::rest::{JsonFields, insert_nonempty};
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::tree::ObjectTree;
@@ -18,6 +19,8 @@ use crate::kubernetes::tree::ObjectTree;
 const OLDEST_VERSION: u32 = 13;
 /// From this version on, `pg_dump` can leave out an extension.
 const SKIPPING_VERSION: u32 = 17;
+/// An earlier version may fail to restore an index on `ll_to_earth`, even from its own dump.
+const EARTHDISTANCE_VERSION: u32 = 17;
 /// The newest version whose image hagen pins by digest. It can take the data of every earlier one.
 const NEWEST_VERSION: u32 = 18;
 const ASSUMED_GIBIBYTES: u64 = 10;
@@ -171,6 +174,9 @@ impl ProposedCluster {
             "backup": backup,
             "migrateFrom": cluster.describe_source(connections),
         });
+        if !cluster.server.parameters.is_empty() {
+            cluster.fields["parameters"] = cluster.server.parameters.clone().into();
+        }
         for word in EXTENSION_WORDS
             .iter()
             .filter(|word| cluster.server.software.contains(**word))
@@ -207,15 +213,23 @@ impl ProposedCluster {
             return NEWEST_VERSION;
         };
         let skips_extensions = !self.server.skipped_extensions.is_empty();
-        let version = running.max(if skips_extensions {
-            SKIPPING_VERSION
-        } else {
-            OLDEST_VERSION
-        });
+        let version = running
+            .max(OLDEST_VERSION)
+            .max(if skips_extensions { SKIPPING_VERSION } else { 0 })
+            .max(if self.server.has_earthdistance {
+                EARTHDISTANCE_VERSION
+            } else {
+                0
+            });
         if version > running {
             self.notes.push(format!(
                 "ASSUMED: the clients work with PostgreSQL {version}. The source runs {running}, but this migration \
                  needs {version} or later."
+            ));
+        } else if version < NEWEST_VERSION {
+            self.notes.push(format!(
+                "`version` is the source's. You can raise it up to {NEWEST_VERSION}, and must if the rehearsal cannot \
+                 restore an extension's objects."
             ));
         }
         version
@@ -269,11 +283,27 @@ impl ProposedCluster {
 
     fn choose_address(&mut self, connections: &[&SourceConnection]) -> (String, Option<u64>) {
         if let Some(host) = &self.server.host {
+            // The running clients get this address with the first apply, so the user must name the primary.
+            if let Some(pod) = &self.server.pod_address {
+                self.notes.push(format!(
+                    "Replace <host> with the address of the pod that is the primary now, such as {pod}, or with a \
+                     Service that selects only the primary. The Service {host} also leads to standbys. Clients do not \
+                     follow a failover of the source while they use a pod's address, so migrate soon after the apply."
+                ));
+                return ("<host>".to_owned(), self.server.port);
+            }
             return (host.clone(), self.server.port);
         }
         self.notes
             .push("ASSUMED: `migrateFrom.host` is the primary, and not a pooler or a replica.".to_owned());
-        let hosts = values_of(connections, ConnectionPart::Host);
+        let mut hosts = values_of(connections, ConnectionPart::Host);
+        // However many clients read from a replica, those that write must not be moved to it.
+        let replicas = hosts.extract_if(.., |host| host.text.as_deref().is_some_and(is_reader_host));
+        if replicas.count() > 0 && hosts.is_empty() {
+            self.notes
+                .push("Replace <host> with the primary. hagen found only the host of its replicas.".to_owned());
+            return ("<host>".to_owned(), None);
+        }
         let host = choose_name("host", &hosts, Some(&ReadValue::default()), "", &mut self.notes);
         let ports = values_of(connections, ConnectionPart::Port);
         let port = most_common(&ports).and_then(|port| port.public_text()?.parse().ok());

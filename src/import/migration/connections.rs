@@ -9,7 +9,7 @@ use super::variables::{ContainerInputs, ReadValue};
 use crate::document::url::UrlParts;
 use crate::knowledge::hosts::find_hosts;
 use crate::knowledge::keys::{
-    EngineHint, KeyMeaning, mentions_store, names_store_address, qualifying_words, split_words,
+    EngineHint, KeyMeaning, file_variable_stem, mentions_store, names_store_address, qualifying_words, split_words,
 };
 
 /// A part of a connection, and its place in a variable.
@@ -193,7 +193,9 @@ fn add_siblings(
     let mut siblings = Vec::new();
     for (name, value) in container.variables.iter().filter(|(name, _)| **name != anchor) {
         let meaning = VariableMeaning::new(name);
-        if !meaning.belongs_to(&address) || value.text.as_deref() == Some("") {
+        // `variables` also has the content of such a file, under the name without `_FILE`.
+        let names_file = file_variable_stem(name).is_some();
+        if names_file || !meaning.belongs_to(&address) || value.text.as_deref() == Some("") {
             continue;
         }
         if !names_database_address(name) && meaning.part != Some(ConnectionPart::Host) {

@@ -33,6 +33,8 @@ use patches::ClientPatch;
 use server::SourceServer;
 
 const BUCKET: &str = "<bucket>";
+const THROUGH_PROXY: &str = "its clients reach it through the Cloud SQL Auth Proxy or a connector";
+const LEAVE_PROXY: &str = "give them the instance's private IP address and a password, which the migration needs";
 const HEADER: [&str; 5] = [
     "Written by `hagen import`: an overlay that prepares the migration of PostgreSQL to CloudNativePG.",
     "1. Replace each value in angle brackets, check each ASSUMED comment, and do what the other comments say.",
@@ -89,7 +91,18 @@ fn read_source<'a>(
     let mut server = SourceServer::read(objects, draft, store)?;
     let clients = find_clients(objects, draft, store, &mut server);
     if !is_postgres && !clients.iter().any(SourceClient::shows_postgres) {
+        // The clients of a proxy name 127.0.0.1, so nothing ties their settings to this instance or shows its engine.
+        if server.is_cloud_sql() {
+            return Err(format!(
+                "{THROUGH_PROXY}. If it runs PostgreSQL, {LEAVE_PROXY}, and import again"
+            ));
+        }
         return Ok(None);
+    }
+    if server.is_cloud_sql() && !clients.iter().all(SourceClient::names_host) {
+        server.notes.push(format!(
+            "If {THROUGH_PROXY}, {LEAVE_PROXY}, and import again. `migrateFrom.host` must be that address too."
+        ));
     }
     if clients.iter().all(|client| client.only_shares_secret) {
         if server.host.is_none() {

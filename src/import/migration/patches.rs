@@ -71,7 +71,11 @@ impl ClientPatch {
             }
             for (name, text) in &texts {
                 let value = json!({"from": reference, "text": text});
-                self.set_variable(container, &client.containers[0].0, name, value);
+                let main = &client.containers[0].0;
+                match container.file_variables.get(name) {
+                    Some(file) => self.replace_file(cluster, (container, main), (name, file), value),
+                    None => self.set_variable(container, main, name, value),
+                }
             }
             for (name, _) in texts
                 .iter()
@@ -85,8 +89,7 @@ impl ClientPatch {
             self.note_other_settings(cluster, container, &texts);
         }
 
-        let has_host = client.connections().any(|it| it.value(ConnectionPart::Host).is_some());
-        if !has_host {
+        if !client.names_host() {
             self.note(format!(
                 "hagen found no variable with the source's address. Add those that the program reads, such as \
                  `env: {{PGHOST: {{from: {reference}, text: \"{{host}}\"}}}}`."
@@ -100,6 +103,72 @@ impl ClientPatch {
             keep.push(json!(KeptPart::ConfigMap));
             self.fields["kubernetes"]["keep"] = keep.into();
         }
+    }
+
+    /// Replaces the file in the variable `file` by the variable `name`, if the program is known to read that too.
+    fn replace_file(
+        &mut self,
+        cluster: &ProposedCluster,
+        (container, main): (&ContainerInputs, &ContainerInputs),
+        (name, file): (&str, &str),
+        value: Value,
+    ) {
+        // A wrong guess would reach the running clients with the first apply.
+        if !container.reads_both_forms {
+            let mut note = format!(
+                "The container {} reads the file in `{file}`, which the cutover does not change. If it also reads a \
+                 variable such as `{name}`, set that variable to `{{from: {}, text: \"{}\"}}`, and `{file}` to \"\".",
+                container.name,
+                value.text("from"),
+                value.text("text")
+            );
+            if value["text"] == "{password}" {
+                let secret = cluster.login_secret();
+                note += &format!(" Otherwise give the Secret {secret} the source's password, and mount it instead.");
+            }
+            self.note(note);
+            return;
+        }
+
+        self.set_variable(container, main, name, value.clone());
+        // The file must stay if the variable could not be set.
+        if self.fields["env"][name] != value {
+            return;
+        }
+        // An entry that is only removed would stay for as long as Helm or another field manager owns it.
+        if container.is_main {
+            self.empty_variable(file);
+        } else {
+            self.pass_to_container(&container.name, &json!({"name": file, "value": ""}));
+        }
+        self.note(format!(
+            "`{name}` replaces the file in `{file}`. Before you delete the source's Secrets, remove them from this \
+             service's volumes, or its pods cannot start."
+        ));
+    }
+
+    /// The key of the service's Kubernetes fields.
+    fn block(&self) -> &'static str {
+        if self.base["adopted"].is_set() {
+            "adopted"
+        } else {
+            "kubernetes"
+        }
+    }
+
+    /// Gives a variable of the main container an empty value. If the container lists it, the overlay repeats that list.
+    fn empty_variable(&mut self, name: &str) {
+        let block = self.block();
+        let written = &self.base[block]["container"]["env"];
+        let Some(at) = written.items().iter().rposition(|it| it["name"] == name) else {
+            self.fields["env"][name] = "".into();
+            return;
+        };
+        let patched = &mut self.fields[block]["container"]["env"];
+        if patched.is_null() {
+            patched.clone_from(written);
+        }
+        patched[at] = json!({"name": name, "value": ""});
     }
 
     fn set_variable(&mut self, container: &ContainerInputs, main: &ContainerInputs, name: &str, value: Value) {
@@ -140,7 +209,7 @@ impl ClientPatch {
         if container.is_main {
             self.add_to_order(name);
         } else {
-            self.pass_to_container(&container.name, name);
+            self.pass_to_container(&container.name, &json!({"name": name}));
         }
     }
 
@@ -154,12 +223,8 @@ impl ClientPatch {
     }
 
     /// An overlay replaces a list as a whole, so it repeats the other containers of that list.
-    fn pass_to_container(&mut self, container: &str, variable: &str) {
-        let block = if self.base["adopted"].is_set() {
-            "adopted"
-        } else {
-            "kubernetes"
-        };
+    fn pass_to_container(&mut self, container: &str, entry: &Value) {
+        let block = self.block();
         for list in CONTAINER_LISTS {
             let written = &self.base[block]["pod"][list];
             let Some(at) = written.items().iter().position(|it| it["name"] == container) else {
@@ -170,9 +235,9 @@ impl ClientPatch {
                 patched.clone_from(written);
             }
             let mut env = patched[at]["env"].items().to_vec();
-            env.retain(|it| it["name"] != variable);
+            env.retain(|it| it["name"] != entry["name"]);
             // The kubelet expands only the variables that come earlier.
-            env.insert(0, json!({"name": variable}));
+            env.insert(0, entry.clone());
             patched[at]["env"] = env.into();
         }
     }
@@ -192,8 +257,9 @@ impl ClientPatch {
         }
         if let Some(host) = connection.value(ConnectionPart::Host).and_then(|it| it.public_text())
             && (has_word(host, POOLER_WORDS) || has_word(host, "read repl replica replicas"))
-            && let Some(primary) = &cluster.server.host
+            && cluster.server.host.is_some()
         {
+            let primary = cluster.fields.text("migrateFrom.host");
             self.note(format!(
                 "ASSUMED: the primary {primary} can take the connections that go to {host} today."
             ));
@@ -255,7 +321,9 @@ impl ClientPatch {
                 .any(|it| it.is_certain && cluster.server.has_host(&it.host));
             let is_unread = value.text.is_none() && names_database_address(name);
             if (names_source || is_unread) && !mapped.contains_key(name) {
-                let removal = if self.base["secrets"][name].is_set() {
+                let removal = if let Some(file) = container.file_variables.get(name) {
+                    format!(", and `{file}` to \"\"")
+                } else if self.base["secrets"][name].is_set() {
                     format!(", and `secrets.{name}` to null")
                 } else {
                     String::new()

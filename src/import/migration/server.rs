@@ -6,18 +6,22 @@ use super::variables::{ContainerInputs, KeyInSecret, ReadValue, read_containers}
 use crate::blueprint::declared_stores::RunBy;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::{NamespaceObjects, str_or_empty};
+use crate::import::rest::JsonFields;
 use crate::import::stores::charts::server::StoreServer;
-use crate::knowledge::hosts::local_service;
+use crate::knowledge::hosts::{connection_names, local_service};
 use crate::knowledge::image::image_program;
 use crate::knowledge::migration_sources::{image_version, major_version, migration_obstacle};
 use crate::knowledge::setting::SettingName;
 use crate::kubernetes::requests::quantity;
 use crate::kubernetes::tree::ObjectTree;
+use crate::scan::containers::ServerSettings;
 use crate::scan::stores::hosting::provider_name;
 
 pub(super) const SUPERUSER: &str = "postgres";
 /// Words in the names of the images and Services of connection poolers.
 pub(super) const POOLER_WORDS: &str = "pgbouncer pgpool pgcat pooler";
+const STATISTICS: &str = "pg_stat_statements";
+const EARTHDISTANCE: &str = "earthdistance";
 const VERSION_ATTRIBUTES: &str = "engine_version database_version";
 const ZALANDO_SECRET: &str = "credentials.postgresql.acid.zalan.do";
 
@@ -30,6 +34,8 @@ pub(super) struct SourceServer {
     /// The primary's address. For a server outside the namespace, only its clients show it.
     pub host: Option<String>,
     pub port: Option<u64>,
+    /// The host also leads to standbys, because its Service selects all pods. This is the address of one pod.
+    pub pod_address: Option<String>,
     /// Every name that leads to it, including those of its replicas and poolers.
     pub hosts: Vec<String>,
     /// The database and the login that it creates for an application.
@@ -43,6 +49,10 @@ pub(super) struct SourceServer {
     pub gibibytes: Option<u64>,
     /// Its image, and the extensions that its settings name.
     pub software: String,
+    /// The settings that the new cluster needs for the source's extensions.
+    pub parameters: JsonFields,
+    /// Whether its scripts or its custom resource name the extension earthdistance.
+    pub has_earthdistance: bool,
     pub skipped_schemas: &'static [&'static str],
     pub skipped_extensions: &'static [&'static str],
     pub notes: Vec<String>,
@@ -86,6 +96,11 @@ impl SourceServer {
             || local_service(&host, &self.namespace).is_some_and(is_listed)
     }
 
+    /// Whether it has a connection name, `PROJECT:REGION:INSTANCE`.
+    pub(super) fn is_cloud_sql(&self) -> bool {
+        self.hosts.iter().any(|host| connection_names(host).next().is_some())
+    }
+
     pub(super) fn is_named_in(&self, setting: &SettingName, text: &str) -> bool {
         let mentions = setting.find_hosts(text, |_| None);
         mentions.iter().any(|mention| self.has_host(&mention.host))
@@ -106,12 +121,15 @@ impl SourceServer {
         let namesake = objects.find("Service", &primary.name);
         let unselected = (namesake.is_object() && namesake["spec"]["selector"].is_null()).then_some(&primary.name);
         let candidates = unselected.into_iter().chain(&primary.addresses);
+        let has_standbys = |name: &String| {
+            let has_replicas = replicas.iter().any(|replica| replica.addresses.contains(name));
+            has_replicas || pod.pods() > 1 && primary.addresses.contains(name)
+        };
         let host = candidates.min_by_key(|name| {
             let service = objects.find("Service", name);
-            let has_replicas = replicas.iter().any(|replica| replica.addresses.contains(name));
             (
                 sql_port(service).is_none(),
-                has_replicas,
+                has_standbys(name),
                 service["spec"]["clusterIP"] == "None",
             )
         })?;
@@ -121,11 +139,17 @@ impl SourceServer {
         self.hosts.push(host.clone());
         self.hosts
             .extend(members.iter().flat_map(|member| member.addresses.clone()));
-        if pod.pods() > 1 && unselected.is_none() {
-            self.notes.push(format!(
-                "ASSUMED: {host} leads only to the primary. Otherwise set `migrateFrom.host` to the primary's pod, \
-                 as POD.HEADLESS-SERVICE, before you apply."
-            ));
+        if has_standbys(host) {
+            let headless = pod
+                .pod
+                .object
+                .at("spec.serviceName")
+                .as_str()
+                .filter(|name| !name.is_empty());
+            self.pod_address = Some(match headless {
+                Some(headless) => format!("{}-0.{headless}", pod.pod.name),
+                None => "POD.HEADLESS-SERVICE".to_owned(),
+            });
         }
 
         let image = pod.main.image();
@@ -138,6 +162,14 @@ impl SourceServer {
         if image.contains("spilo") {
             self.skip_spilo_helpers();
         }
+        let settings = ServerSettings::new(pod.views());
+        let written = settings
+            .find(&["shared_preload_libraries"])
+            .map(|found| found.words.join(" "));
+        let preloaded = format!("{libraries} {}", written.unwrap_or_default());
+        self.keep_statement_statistics(&preloaded, |name| Some(settings.find(&[name])?.word(0).to_owned()));
+        let mut texts = pod.views().flat_map(|view| view.scripts.iter().chain(&view.files));
+        self.has_earthdistance = texts.any(|text| text.mentions(EARTHDISTANCE));
 
         let containers = read_containers(objects, primary);
         self.read_logins(
@@ -169,6 +201,23 @@ impl SourceServer {
         };
     }
 
+    /// CloudNativePG preloads pg_stat_statements only for a cluster with one of its parameters, and otherwise drops the
+    /// extension. `read` returns the source's value of a parameter.
+    fn keep_statement_statistics(&mut self, preloaded: &str, read: impl Fn(&str) -> Option<String>) {
+        if !preloaded.contains(STATISTICS) || self.skipped_extensions.contains(&STATISTICS) {
+            return;
+        }
+        self.parameters.insert(format!("{STATISTICS}.track"), "top".into());
+        for setting in ["max", "save", "track", "track_planning", "track_utility"] {
+            let name = format!("{STATISTICS}.{setting}");
+            // Anything else is a variable that a script fills in.
+            let is_plain = |value: &String| !value.is_empty() && value.chars().all(|c| c.is_ascii_alphanumeric());
+            if let Some(value) = read(&name).filter(is_plain) {
+                self.parameters.insert(name, value.into());
+            }
+        }
+    }
+
     /// Spilo creates these in every database, and Zalando's operator adds `pooler`.
     fn skip_spilo_helpers(&mut self) {
         self.skipped_schemas = &["metric_helpers", "user_management", "pooler"];
@@ -187,6 +236,7 @@ impl SourceServer {
         for (_, database) in spec["preparedDatabases"].entries() {
             self.software += &database["extensions"].to_string();
         }
+        self.has_earthdistance = self.software.contains(EARTHDISTANCE);
 
         if let Some((database, owner)) = spec["databases"].entries().next() {
             self.database = Some(ReadValue::plain(database));
@@ -204,7 +254,9 @@ impl SourceServer {
         self.port = spec["port"].as_u64();
         self.version = major_version(&spec["postgresVersion"].literal());
         self.gibibytes = to_gibibytes(spec["instances"][0].at("dataVolumeClaimSpec.resources.requests.storage"));
-        let libraries = spec.text("patroni.dynamicConfiguration.postgresql.parameters.shared_preload_libraries");
+        let parameters = spec.at("patroni.dynamicConfiguration.postgresql.parameters");
+        let libraries = parameters.text("shared_preload_libraries");
+        self.keep_statement_statistics(libraries, |name| Some(parameters.get(name)?.literal().into_owned()));
         self.software = format!("{} {libraries}", spec.text("image"));
         if spec["postGISVersion"].is_set() {
             self.software += " postgis";

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::import::credentials::{extract_from_pod, imported_secret};
 use crate::import::objects::NamespaceObjects;
 use crate::import::workload::ImportedWorkload;
+use crate::knowledge::keys::file_variable_stem;
 use crate::knowledge::setting::SettingName;
 use crate::kubernetes::tree::ObjectTree;
-use crate::scan::containers::{ConfigReference, ContainerView, WorkloadPod, command_line, is_within};
+use crate::scan::containers::{ConfigReference, ContainerView, WorkloadPod, command_line, entry_text};
 use crate::scan::shell::expansion::basename;
 
 #[derive(Clone, PartialEq, Eq, Serialize)]
@@ -66,8 +67,11 @@ pub(super) struct ContainerInputs {
     pub variables: BTreeMap<String, ReadValue>,
     /// The entries of its `env`.
     pub listed: Vec<Value>,
-    /// The mounted Secrets that variables such as `PASSWORD_FILE` name, by the variable's name without `_FILE`.
-    secret_files: BTreeMap<String, KeyInSecret>,
+    /// The variables such as `PASSWORD_FILE`, by their names without `_FILE`. `variables` has the file's content under
+    /// that shorter name, because a program prefers the file.
+    pub file_variables: BTreeMap<String, String>,
+    /// Whether its image is known to read `NAME` once `NAME_FILE` is empty.
+    pub reads_both_forms: bool,
     /// The Secrets in `envFrom` that the sources lack.
     pub unread_secrets: Vec<String>,
     /// Whether the sources lack any object of `envFrom`.
@@ -93,7 +97,13 @@ pub(super) fn read_containers(objects: &NamespaceObjects<'_>, workload: &Importe
             is_main: *view.container == spec["containers"][0],
             variables: BTreeMap::new(),
             listed: view.container["env"].items().to_vec(),
-            secret_files: BTreeMap::new(),
+            file_variables: BTreeMap::new(),
+            reads_both_forms: view
+                .image()
+                .split('/')
+                .rev()
+                .skip(1)
+                .any(|part| part.starts_with("bitnami")),
             unread_secrets: Vec::new(),
             has_hidden_variables: view.has_hidden_variables(),
             texts: Vec::new(),
@@ -102,12 +112,14 @@ pub(super) fn read_containers(objects: &NamespaceObjects<'_>, workload: &Importe
             inputs
                 .variables
                 .insert(name.clone(), read_variable(objects, &view, name));
-            if let Some(stem) = name.strip_suffix("_FILE")
-                && let Some(key) = view
-                    .variable(name)
-                    .and_then(|path| find_mounted_key(&pod, view.container, path))
+        }
+        for name in view.variables.keys() {
+            if let Some(stem) = file_variable_stem(name)
+                && let Some(path) = view.variable(name).filter(|path| !path.is_empty())
             {
-                inputs.secret_files.insert(stem.to_owned(), key);
+                let content = read_file(objects, &pod, view.container, path);
+                inputs.variables.insert(stem.to_owned(), content);
+                inputs.file_variables.insert(stem.to_owned(), name.clone());
             }
         }
         for object in view
@@ -167,39 +179,52 @@ fn find_imported_key(objects: &NamespaceObjects<'_>, container: &Value, name: &s
     None
 }
 
-fn find_mounted_key(pod: &WorkloadPod<'_, Value>, container: &Value, path: &str) -> Option<KeyInSecret> {
-    let mounts = container["volumeMounts"].items().iter();
-    let mount = mounts
-        .filter(|mount| is_within(path, mount.text("mountPath")))
-        .max_by_key(|mount| mount.text("mountPath").len())?;
-    let file = basename(mount["subPath"].as_str().unwrap_or(path));
-    for reference in pod.mounted_objects(mount).filter(|it| it.kind == "Secret") {
-        let items = reference.source["items"].items();
-        if items.is_empty() {
-            return Some(KeyInSecret::new(reference.name, file));
-        }
-        if let Some(item) = items.iter().find(|item| basename(item.text("path")) == file) {
-            return Some(KeyInSecret::new(reference.name, item.text("key")));
+/// The content of a file in a container. It is unknown unless a ConfigMap or a Secret is mounted there.
+fn read_file<'a>(
+    objects: &NamespaceObjects<'a>,
+    pod: &WorkloadPod<'a, Value>,
+    container: &'a Value,
+    path: &'a str,
+) -> ReadValue {
+    let mut candidates = Vec::new();
+    for mount in container["volumeMounts"].items() {
+        for reference in pod.mounted_objects(mount) {
+            let listed = reference.source["items"].items().iter().map(|item| item.text("key"));
+            let mut keys = listed.chain([basename(mount["subPath"].as_str().unwrap_or(path))]);
+            if let Some(key) = keys.find(|key| reference.file_path(mount, key).as_deref() == Some(path)) {
+                let text = entry_text(objects.find(reference.kind, reference.name), key);
+                candidates.push((reference, key, text));
+            }
         }
     }
-    None
+    // A projected volume may have several whole objects. Unless the sources show the key, any of them may have it.
+    let shown = candidates.iter().find(|(_, _, text)| text.is_some());
+    let listed = candidates
+        .iter()
+        .find(|(reference, ..)| reference.source["items"].is_set());
+    let only = candidates.first().filter(|_| candidates.len() == 1);
+    let Some((reference, key, text)) = shown.or(listed).or(only) else {
+        return ReadValue::default();
+    };
+
+    let text = text.as_deref().map(str::trim).filter(|text| !text.is_empty());
+    let is_secret = reference.kind == "Secret";
+    ReadValue {
+        text: text.map(str::to_owned),
+        secret: is_secret.then(|| KeyInSecret::new(reference.name, key)),
+        config_map: if is_secret {
+            Value::Null
+        } else {
+            json!({"name": reference.name, "key": key})
+        },
+    }
 }
 
 impl ContainerInputs {
-    /// The variable `NAME`, or the mounted key that `NAME_FILE` names.
+    /// The variable `NAME`, or the content of the file that `NAME_FILE` names.
     pub(super) fn variable_or_file(&self, name: &str) -> Option<ReadValue> {
-        match self.secret_files.get(name) {
-            Some(key) => Some(ReadValue {
-                text: None,
-                secret: Some(key.clone()),
-                config_map: Value::Null,
-            }),
-            None => self
-                .variables
-                .get(name)
-                .filter(|it| it.text.as_deref() != Some(""))
-                .cloned(),
-        }
+        let value = self.variables.get(name)?;
+        (value.text.as_deref() != Some("")).then(|| value.clone())
     }
 
     /// The value that the kubelet makes of a text with `$(NAME)`.

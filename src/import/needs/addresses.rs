@@ -18,7 +18,7 @@ fn without_role(service: &str) -> &str {
         .unwrap_or(service)
 }
 
-pub(super) fn is_reader_host(host: &str) -> bool {
+pub(in crate::import) fn is_reader_host(host: &str) -> bool {
     let service = host.split('.').next().unwrap_or_default();
     READER_ENDINGS.iter().any(|ending| service.ends_with(ending))
 }

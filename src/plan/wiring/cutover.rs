@@ -5,6 +5,9 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::Value;
+
+use super::files::{ADDRESS, find_mounts, part_in_file};
 use super::owners::HostOwners;
 use super::written::{BlueprintSetting, BlueprintSettings};
 use crate::blueprint::migration::MigrationSource;
@@ -17,6 +20,7 @@ use crate::knowledge::keys::{
     EngineHint, has_word, mentions_credential, mentions_store, names_store_address, qualifying_words,
 };
 use crate::knowledge::setting::SettingName;
+use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 use crate::plan::connections::connect_after_cutover;
 
@@ -40,6 +44,21 @@ pub(crate) enum CutoverCause {
     EarlyHost(SettingName),
     /// The service takes the host from the dependency, but not these placeholders, whose values change.
     Login(Vec<&'static str>),
+    /// The service has a part of its connection in a file.
+    File {
+        /// Such as `password`.
+        part: &'static str,
+        /// The setting that names the file. Without one, the program may know the path itself.
+        reader: Option<SettingName>,
+    },
+}
+
+/// A `migrateFrom.host` that is a Service of several pods, of which only one takes writes.
+pub(crate) struct SharedHost {
+    /// The name of the new cluster.
+    pub cluster: String,
+    pub service: String,
+    pub pods: u32,
 }
 
 impl CutoverGap<'_> {
@@ -60,6 +79,14 @@ impl CutoverGap<'_> {
                 let parts = parts.join(" or ");
                 format!("`{service}` takes its host from `{cluster}`, but not its {parts}")
             }
+            CutoverCause::File { part, reader } => match reader {
+                Some(setting) => {
+                    format!("{setting} of `{service}` names a file with its {part}, which `{cluster}` does not set")
+                }
+                None => {
+                    format!("`{service}` mounts the source's {part}, and may read it instead of that of `{cluster}`")
+                }
+            },
         }
     }
 
@@ -216,6 +243,92 @@ impl<'a, 'o> MigrationWiring<'a, 'o> {
             .then(|| self.gap(service, at, CutoverCause::NeedsSource(need.reference.clone())))
     }
 
+    /// The clients get `migrateFrom.host` with the first apply, before any step of the migration has inspected it.
+    pub(super) fn find_shared_host(&self) -> Option<SharedHost> {
+        let workload = self.blueprint.locate_source(self.source).service?;
+        let adopted = workload.spec.adopted.as_ref()?;
+        let service = self.source.local_service(&self.blueprint.namespace)?;
+        // `POD.SERVICE` leads to one pod.
+        let is_whole = self
+            .source
+            .host
+            .as_str()
+            .split('.')
+            .next()?
+            .eq_ignore_ascii_case(&service);
+
+        // A selector of its own may have a label that only the primary gets.
+        let pod_labels = adopted.pod_metadata.field("labels");
+        let is_common = |(key, value): (&str, &Value)| {
+            let mut selector = workload.spec.selector.iter();
+            pod_labels[key] == *value || selector.any(|(name, own)| name.as_str() == key && value == own.as_str())
+        };
+        let own = adopted
+            .service
+            .as_ref()
+            .filter(|_| workload.service_address().0 == service);
+        let selects_all = own.is_some_and(|own| own.field("selector").entries().all(is_common));
+        let is_headless = *adopted.spec.field("serviceName") == service && own.is_none();
+
+        let pods = workload.spec.replicas.min;
+        (is_whole && pods > 1 && (selects_all || is_headless)).then(|| SharedHost {
+            cluster: self.cluster.name.clone(),
+            service,
+            pods,
+        })
+    }
+
+    /// For a service that gets its host from `need`, in these variables. A file usually wins over a variable.
+    pub(super) fn find_stale_file(
+        &self,
+        service: &'a Service,
+        settings: &BlueprintSettings,
+        need: &Need,
+        variables: &BTreeSet<String>,
+    ) -> Option<CutoverGap<'a>> {
+        let region = self.blueprint.primary();
+        let changing = self.changing_parts(settings, need);
+        let own_files = find_mounts(service, region, &self.cluster.credentials.application);
+        let gap = |at: &Path, part, reader: Option<&BlueprintSetting>| {
+            let reader = reader.map(|setting| setting.name.clone());
+            Some(self.gap(service, at.clone(), CutoverCause::File { part, reader }))
+        };
+
+        // The containers that have replaced their password file with a variable.
+        let mut switched = BTreeSet::new();
+        for setting in &settings.written {
+            let Some(part) = setting.name.variable().and_then(|name| part_in_file(name, variables)) else {
+                continue;
+            };
+            if setting.text.is_empty() {
+                switched.extend((part == "password").then_some(&setting.container));
+            } else if (part == ADDRESS || changing.contains(&part))
+                && own_files.iter().all(|it| it.file != setting.text)
+            {
+                return gap(&setting.at, part, Some(setting));
+            }
+        }
+
+        if !changing.contains(&"password") || self.keeps_source_login(settings) {
+            return None;
+        }
+        for mount in find_mounts(service, region, &self.source.password) {
+            if let Some(reader) = mount.find_reader(settings) {
+                return gap(&reader.at, "password", Some(reader));
+            }
+            if !switched.contains(&mount.container) && !mount.has_named_neighbour(settings) {
+                return gap(&mount.at, "password", None);
+            }
+        }
+        None
+    }
+
+    /// Whether the service needs the source's login for a database that is not migrated.
+    fn keeps_source_login(&self, settings: &BlueprintSettings) -> bool {
+        let mut hosts = settings.hosts();
+        hosts.any(|(setting, host)| self.is_source_host(setting, host))
+    }
+
     /// For a service that gets its host from `need`.
     pub(super) fn find_unmapped_login(
         &self,
@@ -228,11 +341,14 @@ impl<'a, 'o> MigrationWiring<'a, 'o> {
             return None;
         }
 
+        let own_password = &self.cluster.credentials.application;
+        let mounts_own_password = !find_mounts(service, self.blueprint.primary(), own_password).is_empty();
         let mut parts = Vec::new();
         let mut first_field = None;
         for part in self.changing_parts(settings, need) {
             let field = self.find_source_value(settings, part);
-            if field.is_some() || !takes_part(service, settings, need, part) {
+            let is_taken = takes_part(service, settings, need, part) || part == "password" && mounts_own_password;
+            if field.is_some() || !is_taken {
                 parts.push(part);
                 first_field = first_field.or(field);
             }
@@ -244,11 +360,7 @@ impl<'a, 'o> MigrationWiring<'a, 'o> {
     /// The field of a variable that has the source's value for a part of the login. An init container may keep such a
     /// variable although the main container takes that part from the dependency.
     fn find_source_value(&self, settings: &BlueprintSettings, part: &str) -> Option<Path> {
-        // The service then needs the source's login for a database that is not migrated.
-        if settings
-            .hosts()
-            .any(|(setting, host)| self.is_source_host(setting, host))
-        {
+        if self.keeps_source_login(settings) {
             return None;
         }
 

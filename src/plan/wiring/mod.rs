@@ -5,6 +5,7 @@
 
 pub(crate) mod blocked;
 mod cutover;
+mod files;
 mod owners;
 mod written;
 
@@ -13,14 +14,14 @@ use std::collections::BTreeSet;
 use super::calls::{has_foreign_image, needs_with_fallbacks};
 use super::connections::{Connection, connect, connect_after_cutover};
 use crate::blueprint::migration::migrate_command;
-use crate::blueprint::{Blueprint, Need, Service, names};
+use crate::blueprint::{Blueprint, Need, NeedTarget, Service, names};
 use crate::document::Path;
 use crate::knowledge::hosts::HostMention;
 use crate::knowledge::keys::{EngineHint, qualifying_words};
 use crate::knowledge::setting::SettingName;
 use crate::path;
 use cutover::MigrationWiring;
-pub(crate) use cutover::{CutoverCause, CutoverGap};
+pub(crate) use cutover::{CutoverCause, CutoverGap, SharedHost};
 pub(crate) use owners::source_item;
 use owners::{AddressedStore, HostOwners, plain_need};
 use written::{BlueprintSetting, BlueprintSettings};
@@ -81,6 +82,7 @@ pub(crate) struct WiringGaps<'a> {
     /// Without the dependencies for which `stale` already names the setting to change.
     pub unwired: Vec<UnwiredNeed<'a>>,
     pub cutover: Vec<CutoverGap<'a>>,
+    pub shared_hosts: Vec<SharedHost>,
 }
 
 impl WiringGaps<'_> {
@@ -141,7 +143,37 @@ pub(crate) fn find_wiring_gaps(blueprint: &Blueprint) -> WiringGaps<'_> {
     for service in blueprint.services.iter().chain(&blueprint.jobs) {
         ServiceWiring::new(blueprint, &owners, &migrations, service).add_gaps(&mut gaps);
     }
+    gaps.shared_hosts = migrations
+        .iter()
+        .filter_map(MigrationWiring::find_shared_host)
+        .collect();
     gaps
+}
+
+/// The variables in which hagen passes a service the address of a PostgreSQL or a Redis, or a part of its connection.
+pub(crate) fn connection_variables(blueprint: &Blueprint, service: &Service) -> BTreeSet<String> {
+    let mut variables = BTreeSet::new();
+    for need in needs_with_fallbacks(service) {
+        if matches!(need.target, NeedTarget::Postgres | NeedTarget::Redis) && service.gets_variables(&need) {
+            variables.extend(need_variables(blueprint, service, &need));
+        }
+    }
+    variables
+}
+
+/// Those of one dependency.
+fn need_variables(blueprint: &Blueprint, service: &Service, need: &Need) -> BTreeSet<String> {
+    let prefix = names::env_prefix(&need.name);
+    let connection = connect_after_cutover(blueprint, blueprint.primary(), need);
+    let keys = ADDRESS_SETTINGS.iter().map(|(key, _)| *key).chain(["PORT"]);
+    let keys = keys.filter(|key| connection.settings.contains_key(key));
+    let mut variables = BTreeSet::from_iter(keys.map(|key| format!("{prefix}_{key}")));
+    variables.extend(need.spec.env.iter().map(ToString::to_string));
+
+    let composed = service.spec.composed_variables();
+    let composed = composed.filter(|(_, composed)| composed.from.as_str() == need.reference);
+    variables.extend(composed.map(|(name, _)| name.to_string()));
+    variables
 }
 
 /// The placeholder that holds the address of a datastore, such as `{host}`.
@@ -243,11 +275,17 @@ impl<'a, 'o> ServiceWiring<'a, 'o> {
             return Some(gap);
         }
 
-        match service.needs.iter().find(|need| need.reference == migration.reference) {
-            Some(need) if self.unwired_need(need).is_some() || !self.runs_in_pods() => None,
-            Some(need) => migration.find_unmapped_login(service, settings, need),
-            None => migration.find_source_need(service, settings),
+        let Some(need) = service.needs.iter().find(|need| need.reference == migration.reference) else {
+            return migration.find_source_need(service, settings);
+        };
+        if self.unwired_need(need).is_some() || !self.runs_in_pods() {
+            return None;
         }
+        // The advice for a login is a variable, which would not help a program that reads a file.
+        let variables = need_variables(self.blueprint, service, need);
+        migration
+            .find_stale_file(service, settings, need, &variables)
+            .or_else(|| migration.find_unmapped_login(service, settings, need))
     }
 
     fn is_migrating(&self, need: &Need) -> bool {

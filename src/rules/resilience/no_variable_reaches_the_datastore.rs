@@ -12,7 +12,8 @@
 //! - The blueprint has no address for the datastore, and the rendered Terraform does not create it.
 //!
 //! With `migrateFrom`, the rule also finds a service that takes the host from the dependency, but not a password, user,
-//! database or port that the cutover changes.
+//! database or port that the cutover changes. It also finds a file with such a value or with the address: the file in a
+//! variable such as `DB_PASSWORD_FILE`, or a mount of the source's password.
 //!
 //! hagen does not read your ConfigMaps and Secrets here. It assumes that they hold the address of a datastore that it does not run,
 //! or of a CloudNativePG Cluster that it has taken over.
@@ -42,6 +43,7 @@
 //! # Source
 //! Kubernetes, "Define Environment Variables for a Container".
 
+use crate::knowledge::setting::SettingName;
 use crate::plan::wiring::{
     CutoverCause, CutoverGap, UnwiredCause, UnwiredNeed, address_placeholder, describe_move, find_wiring_gaps,
 };
@@ -59,7 +61,7 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unwired_needs(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let gaps = find_wiring_gaps(blueprint);
-    findings.extend(gaps.cutover.iter().filter_map(unmapped_login));
+    findings.extend(gaps.cutover.iter().filter_map(|gap| login_finding(blueprint, gap)));
     for gap in gaps.unwired {
         let label = match &gap.cause {
             UnwiredCause::NoVariables => "sets no variable in an imported workload".to_owned(),
@@ -81,10 +83,48 @@ fn find_unwired_needs(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn unmapped_login(gap: &CutoverGap<'_>) -> Option<Diagnostic> {
-    let CutoverCause::Login(parts) = &gap.cause else {
-        return None;
+fn login_finding(blueprint: &Blueprint, gap: &CutoverGap<'_>) -> Option<Diagnostic> {
+    match &gap.cause {
+        CutoverCause::Login(parts) => Some(unmapped_login(gap, parts)),
+        CutoverCause::File { part, reader } => stale_file(blueprint, gap, part, reader.as_ref()),
+        // RT104 reports these causes.
+        CutoverCause::NeedsSource(_) | CutoverCause::SourceSecret(_) | CutoverCause::EarlyHost(_) => None,
+    }
+}
+
+fn stale_file(
+    blueprint: &Blueprint,
+    gap: &CutoverGap<'_>,
+    part: &str,
+    reader: Option<&SettingName>,
+) -> Option<Diagnostic> {
+    let cluster = &gap.cluster;
+    let removal = match reader {
+        Some(SettingName::Variable(name)) => format!("set `{name}` to \"\""),
+        Some(setting) => format!("remove the file from {setting}"),
+        None => "remove the source's Secret from this volume".to_owned(),
     };
+    let mut fix = format!("pass the {part} in a variable that comes from `{cluster}`, and {removal}");
+    if part == "password" {
+        let login = &blueprint
+            .postgres(cluster.strip_prefix("postgres.")?)?
+            .credentials
+            .application;
+        fix += &format!(
+            "; if the program reads only a file, give the Secret `{}` the source's password, and mount its key `{}` \
+             instead",
+            login.secret, login.key
+        );
+    }
+    let finding = RULE
+        .finding(Place::Key(gap.at.clone()), gap.describe())
+        .label("the cutover changes no file")
+        .because("a file usually overrides a variable, so the service keeps the source's value after the cutover")
+        .fix(fix);
+    Some(finding)
+}
+
+fn unmapped_login(gap: &CutoverGap<'_>, parts: &[&str]) -> Diagnostic {
     let cluster = &gap.cluster;
     let entry = |part: &&str| {
         format!(
@@ -93,14 +133,12 @@ fn unmapped_login(gap: &CutoverGap<'_>) -> Option<Diagnostic> {
         )
     };
     let entries = Vec::from_iter(parts.iter().map(entry)).join(", ");
-    let finding = RULE
-        .finding(Place::Key(gap.at.clone()), gap.describe())
+    RULE.finding(Place::Key(gap.at.clone()), gap.describe())
         .label("`migrateFrom` and the new cluster have different values")
         .because("the source's values work until the cutover of `--migrate`, and then the service cannot log in")
         .fix(format!(
             "replace each variable that has the source's value: `env: {{{entries}}}`"
-        ));
-    Some(finding)
+        ))
 }
 
 fn with_wiring_advice(blueprint: &Blueprint, gap: UnwiredNeed<'_>, mut finding: Diagnostic) -> Diagnostic {

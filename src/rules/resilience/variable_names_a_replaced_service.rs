@@ -8,7 +8,8 @@
 //! While a cluster has `migrateFrom`, the rule finds each service or job that the cutover would leave on the read-only
 //! source: it spells out the source's host, reads its address from the source's Secret, or needs the source but not the
 //! new cluster. The source's own pods are exempt, and so is a client that names a database which is not migrated. The
-//! rule also finds a setting that spells out the host of the new cluster, which is still empty.
+//! rule also finds a setting that spells out the host of the new cluster, which is still empty, and a
+//! `migrateFrom.host` that is a Service of the source's primary and its standbys.
 //!
 //! # Why it matters
 //! While the former Service exists, the application writes to a database that the new backups do not cover. When it is deleted,
@@ -35,7 +36,7 @@
 
 use crate::knowledge::setting::SettingName;
 use crate::plan::wiring::{
-    CutoverCause, CutoverGap, StaleAddress, address_placeholder, describe_move, find_wiring_gaps,
+    CutoverCause, CutoverGap, SharedHost, StaleAddress, address_placeholder, describe_move, find_wiring_gaps,
 };
 use crate::rules::prelude::*;
 
@@ -54,6 +55,7 @@ const STAYS_ON_SOURCE: &str = "the cutover leaves it on the source, where writes
 fn find_stale_addresses(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let gaps = find_wiring_gaps(blueprint);
     findings.extend(gaps.cutover.iter().filter_map(|gap| cutover_finding(blueprint, gap)));
+    findings.extend(gaps.shared_hosts.iter().map(shared_host_finding));
     for stale in gaps.stale {
         let successor = &stale.successor;
         let label = match &stale.former {
@@ -81,6 +83,16 @@ fn find_stale_addresses(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
+fn shared_host_finding(shared: &SharedHost) -> Diagnostic {
+    let SharedHost { cluster, service, pods } = shared;
+    let at = path!["postgres", cluster, "migrateFrom", "host"];
+    let title = format!("the Service `{service}` in `postgres.{cluster}.migrateFrom` also leads to standbys");
+    RULE.finding(Place::Value(at), title)
+        .label(format!("selects all {pods} pods"))
+        .because("the clients get this host with the next apply, and their writes fail whenever they reach a standby")
+        .fix("set `host` to the primary's pod, as POD.HEADLESS-SERVICE, or to a Service that selects only the primary")
+}
+
 /// Whether `env` accepts the name of a variable. Others, such as `database.host`, stay in the container's list.
 fn fits_env(name: &str) -> bool {
     name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
@@ -96,8 +108,8 @@ fn cutover_finding(blueprint: &Blueprint, gap: &CutoverGap<'_>) -> Option<Diagno
             Place::Value(at),
             "the service does not see its data there, and the migration refuses a cluster that has tables",
         ),
-        // RT103 reports this cause.
-        CutoverCause::Login(_) => return None,
+        // RT103 reports these causes.
+        CutoverCause::Login(_) | CutoverCause::File { .. } => return None,
     };
     let edit = format!(
         "list `{cluster}` in `needs`, and take the address and the login from it instead, as in \
