@@ -16,6 +16,7 @@ mod composed;
 mod connections;
 mod dns;
 mod edge;
+mod epoch_policy;
 mod file;
 mod job;
 mod mesh;

@@ -6,6 +6,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::common::{self, ObjectLabels};
+use super::epoch_policy::GuardedNames;
 use super::file::push_manifest;
 use super::{edge, mesh};
 use crate::blueprint::cluster_spec::KeptGroup;
@@ -31,6 +32,8 @@ struct NamespaceContext {
     sidecars: bool,
     /// The name of the policy that refuses former trees, once there are any.
     epoch_policy: Option<String>,
+    /// What that policy guards.
+    guarded: Option<GuardedNames>,
     /// Whether Kubernetes has admission policies.
     admission: bool,
     system: String,
@@ -79,6 +82,7 @@ pub(crate) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     let (unconfined, confined): (Vec<_>, Vec<_>) = blueprint
         .postgres_on_kubernetes_in(region)
         .partition(|cluster| blueprint.merged_cluster(cluster).keeps(KeptGroup::Network));
+    let has_recovered = blueprint.spec.metadata.epoch > 0;
     let context = NamespaceContext {
         namespace: blueprint.namespace.clone(),
         labels,
@@ -88,7 +92,8 @@ pub(crate) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         resolvers: common::resolver_peers(region),
         ambient: mesh::is_ambient(blueprint),
         sidecars: mesh::has_sidecars(blueprint),
-        epoch_policy: (blueprint.spec.metadata.epoch > 0).then(|| format!("hagen-epoch-{}", blueprint.namespace)),
+        epoch_policy: has_recovered.then(|| format!("hagen-epoch-{}", blueprint.namespace)),
+        guarded: has_recovered.then(|| GuardedNames::new(blueprint)),
         admission: blueprint.spec.platform.kubernetes.minor() >= ADMISSION_POLICIES,
         system: blueprint.name.clone(),
         shared,
