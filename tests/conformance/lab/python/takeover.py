@@ -15,6 +15,8 @@ from postgres import say, wait
 from regions import PATIENCE, SYSTEM
 
 EXISTING = LAB / "existing"
+# That directory also has a chart, and the files of other trials.
+MANIFESTS = ("archive.yaml", "cluster.yaml", "pooler.yaml", "shop.yaml")
 CLUSTER = "orders-db"
 POOLER = "orders-bouncer"
 SERVER = "orders-v2"
@@ -63,7 +65,9 @@ def prepare_region(me, region):
 def start_without_hagen(me):
     """The lab's own blueprint only tells the control plane which custom resources to define."""
     shutil.rmtree(me.home)
-    shutil.copytree(EXISTING, me.home / "manifests", ignore=shutil.ignore_patterns("chart"))
+    (me.home / "manifests").mkdir(parents=True)
+    for name in MANIFESTS:
+        shutil.copy(EXISTING / name, me.home / "manifests")
     prepare_region(me, me.east)
 
 

@@ -5,7 +5,7 @@ import time
 import operated
 import restoring
 import takeover
-from on_call import expect
+from on_call import OnCall, expect
 from operated_checks import objects
 from operator_pods import PLUGIN
 from postgres import wait
@@ -15,6 +15,9 @@ from takeover import CLUSTER, POOLER, SERVER
 FORMER_SERVER = "orders-v1"
 # Left alone, the operator would repeat a failed restore for ever.
 PROMPT_SECONDS = 240
+# As a GitOps tool that is resumed with the manifests from before the takeover.
+STALE_APPLY = "kubectl --context lab-east apply --server-side --field-manager=kustomize-controller --force-conflicts --filename=manifests"
+REFUSAL = "rendered before the last recovery"
 SECOND_REGION = f"""strategy: active-passive
 regions:
   east: {{provider: aws}}
@@ -157,6 +160,33 @@ def undo(me):
     expect_same_login(me, "3.3")
 
 
+def apply_the_original_manifests(me: OnCall) -> None:
+    archive = me.east.cluster()["spec"]["plugins"]
+    me.type(STALE_APPLY, 1, REFUSAL)
+    now = me.east.cluster()["spec"]["plugins"]
+    expect(now == archive and now[0]["parameters"]["serverName"] != SERVER, "3.6 the original manifests are refused, and the archive stays", now)
+
+
+def restore_after_a_deletion(me: OnCall) -> None:
+    restoring.write(me)
+    me.writer.done.set()
+    me.writer.join()
+    rows = me.east.sql("SELECT count(*), sum(n) FROM written")
+    restoring.archive(me)
+    me.east.kubectl("delete", f"clusters.postgresql.cnpg.io/{CLUSTER}")
+    wait("the Cluster is gone", PATIENCE, lambda: not me.east.uids("pods,pvc", f"--selector=cnpg.io/cluster={CLUSTER},!cnpg.io/poolerName"))
+    me.type(STALE_APPLY, 1, REFUSAL)
+    expect(not me.east.uids("clusters.postgresql.cnpg.io"), "3.7 the original manifests do not create the deleted Cluster")
+
+    takeover.plan_restore(me, "latest", "latest")
+    me.run(says="WAITS   decide.replace")
+    replace_with_the_copy(me)
+    lost = restoring.acknowledged(me.writer) - restoring.numbers(me.east.sql, me.writer)
+    found = me.east.sql("SELECT count(*), sum(n) FROM written")
+    written = len(me.writer.rows)
+    expect(not lost and found == rows, f"3.8 a restore to latest has all {rows.split('|')[0]} archived rows, {written} of them from after that apply", (lost, found))
+
+
 def prepare_west(me):
     takeover.prepare_region(me, me.west)
     basic = "kubernetes.io/basic-auth"
@@ -208,5 +238,5 @@ def west_serves(me):
 
 
 TAKEN_OVER = [takeover.start_without_hagen, leave_a_former_archive, bootstrap_from_it, takeover.wait_for_production, takeover.import_live, takeover.take_over]
-RESTORE = [*TAKEN_OVER, unreachable_targets, restore_a_copy, replace, undo]
+RESTORE = [*TAKEN_OVER, unreachable_targets, restore_a_copy, replace, undo, apply_the_original_manifests, restore_after_a_deletion]
 REGION = [*TAKEN_OVER, prepare_west, add_west, west_follows, fail_over, west_serves]
