@@ -105,8 +105,8 @@ struct MigrationScript<'a> {
     password_keys: [String; 3],
     /// The directory in the plan that has the manifests from before the run.
     applied_directory: String,
-    /// The directory in the plan that has the manifests with `migrateFrom`.
-    source_directory: String,
+    /// The file in the plan that has the cluster's objects with `migrateFrom`.
+    source_manifest: String,
     /// The epoch after the run.
     final_epoch: u32,
     callers: Vec<String>,
@@ -185,7 +185,7 @@ pub(crate) fn render_scripts(
         store: blueprint.merged_cluster(cluster).object_store(),
         password_keys: passwords.map(|password| format!("{}/{}", password.secret, password.key)),
         applied_directory: format!("{FORMER}/{}/kubernetes", site.region),
-        source_directory: format!("{top}/{}/kubernetes", site.region),
+        source_manifest: format!("{top}/{}/kubernetes/{}.yaml", site.region, cluster.file_stem()),
         final_epoch: settled.epoch(procedure.epoch),
         callers: [callers.schedules, callers.servers].concat(),
         minimums: callers.minimums,
