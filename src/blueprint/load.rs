@@ -2,12 +2,14 @@
 
 pub(crate) mod claims;
 pub mod environment;
+mod follows;
 mod probable_credentials;
 pub mod shared;
 mod stopped;
 
 use std::collections::{BTreeSet, HashSet};
 
+use super::schema::FOLLOWS;
 use super::{Blueprint, extensions, resolve, validate};
 use crate::diagnostics::{Diagnostic, Level, Place, SideTable, limit};
 use crate::document::merge::{Merge, conflicts};
@@ -267,6 +269,17 @@ impl Files {
         self.load_environment(base, Some(environment), true)
     }
 
+    /// The first base with all overlays, in an environment. Nothing is validated.
+    pub(crate) fn merged_root(&self, environment: Option<&str>) -> Option<Node> {
+        let mut root = self.bases.first()?.clone();
+        let mut merge = Merge::default();
+        self.merge_overlays(&mut root, &mut merge);
+        if let Some(name) = environment {
+            environment::apply(&mut root, name, &mut merge);
+        }
+        Some(root)
+    }
+
     fn load_environment(&self, base: usize, environment: Option<&str>, beside: bool) -> Loaded {
         let mut problems = self.problems.clone();
         let empty = Node {
@@ -366,6 +379,7 @@ impl Files {
             }
         }
         for (overlay, _) in &self.overlays {
+            merge.problems.extend(follows::check_followed_epoch(root, overlay));
             merge.apply(root, &strip_header(overlay));
         }
     }
@@ -528,11 +542,11 @@ fn explain_lookalike(sources: &[Source], misspellings: &SideTable<()>, problem: 
     }
 }
 
-/// An overlay without `apiVersion` and `kind`.
+/// An overlay without the fields that describe the file itself.
 fn strip_header(overlay: &Node) -> Node {
     let mut node = overlay.clone();
     if let NodeKind::Map(entries) = &mut node.kind {
-        entries.retain(|entry| !matches!(&*entry.key, "apiVersion" | "kind"));
+        entries.retain(|entry| !matches!(&*entry.key, "apiVersion" | "kind" | FOLLOWS));
     }
     node
 }

@@ -20,6 +20,9 @@ pub(crate) fn derived() -> Value {
     build_schema(false)
 }
 
+/// The only field that an overlay has and a blueprint lacks.
+pub(crate) const FOLLOWS: &str = "follows";
+
 /// The schema of an overlay: nothing is required, and everything may be `null` to delete it.
 pub fn overlay() -> Value {
     build_schema(true)
@@ -29,6 +32,7 @@ fn build_schema(overlay: bool) -> Value {
     let mut schema = extensions::language_schema();
     if overlay {
         make_optional(&mut schema);
+        schema["properties"][FOLLOWS] = follows_schema();
     }
     if let Value::Object(root) = &mut schema {
         let title = if overlay { "hagen overlay" } else { "hagen blueprint" };
@@ -38,6 +42,20 @@ fn build_schema(overlay: bool) -> Value {
         }
     }
     schema
+}
+
+/// The JSON Schema of [`FOLLOWS`].
+fn follows_schema() -> Value {
+    json!({
+        "description": "The epoch that the files before this overlay must have reached. `hagen recover plan` sets it.",
+        "type": "object",
+        "properties": {
+            "epoch": {"description": "The lowest `metadata.epoch`.", "type": "integer", "minimum": 0},
+            "environment": {"description": "The environment that has this epoch. Default: the base.", "type": "string"}
+        },
+        "required": ["epoch"],
+        "additionalProperties": false
+    })
 }
 
 /// For overlays: nothing is required, and `null` is allowed wherever something is.

@@ -2,8 +2,10 @@
 
 use std::path::Path;
 
+pub(crate) const NAME: &str = ".hagen.yaml";
+
 /// The common misspelling, then the real name.
-pub(crate) const NAMES: [&str; 2] = [MISSPELT, ".hagen.yaml"];
+pub(crate) const NAMES: [&str; 2] = [MISSPELT, NAME];
 
 /// Not accepted: CI scripts read the version before hagen is installed, and know only one name.
 pub(crate) const MISSPELT: &str = ".hagen.yml";

@@ -31,8 +31,20 @@ pub(crate) fn read(files: &[PathBuf]) -> Result<Vec<Decoded>, Failure> {
     Ok(inputs)
 }
 
-fn read_directory(directory: &Path) -> Result<Vec<Decoded>, Failure> {
-    let shown = directory.display().to_string();
+/// The files that [`read`] would read. It reports the errors, so a directory that cannot be read counts as empty.
+pub(crate) fn list_files(named: &[PathBuf]) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    for path in named {
+        if path.is_dir() {
+            files.extend(list_directory(path).unwrap_or_default());
+        } else {
+            files.push(path.clone());
+        }
+    }
+    files
+}
+
+fn list_directory(directory: &Path) -> Result<Vec<PathBuf>, Failure> {
     let failed = |error: std::io::Error| Failure::from_io("read", directory, &error);
     let mut files = Vec::new();
     for entry in std::fs::read_dir(directory).map_err(failed)? {
@@ -43,6 +55,12 @@ fn read_directory(directory: &Path) -> Result<Vec<Decoded>, Failure> {
         }
     }
     files.sort();
+    Ok(files)
+}
+
+fn read_directory(directory: &Path) -> Result<Vec<Decoded>, Failure> {
+    let shown = directory.display().to_string();
+    let files = list_directory(directory)?;
     if files.is_empty() {
         return Err(Failure::new(format!("{shown}: no *.yaml in this directory"))
             .hint("name a file, or run `hagen init` to create one"));

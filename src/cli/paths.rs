@@ -8,6 +8,12 @@ pub(crate) use crate::env::paths::{
 };
 use crate::report::Section;
 
+/// Whether two paths lead to the same file or directory, also through links.
+pub(crate) fn is_same_file(one: &Path, other: &Path) -> bool {
+    let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| normalize(path));
+    real(one) == real(other)
+}
+
 /// The name of a file from the top of its repository, by which a forge finds it; the given one where it lies in none.
 pub(crate) fn in_repository(name: &str) -> String {
     if name == "-" {

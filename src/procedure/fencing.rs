@@ -180,7 +180,8 @@ pub(super) fn publish_fence(builder: &mut ProcedureBuilder<'_>, lost: &RecoveryS
         )
         .note(format!(
             "Do it now. Until the repository has {}/{region}/kubernetes, the GitOps tool there applies the previous \
-             rendered output when the region returns. Add a copy of overlays/{0}.yaml to your blueprint's overlays.",
+             rendered output when the region returns. To update your blueprint, run `hagen recover commit` with the \
+             plan's directory.",
             stage.name()
         ))
         .with_action(StepAction::Publish(stage))

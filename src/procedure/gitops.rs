@@ -126,18 +126,16 @@ pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck;
 
 /// Makes the last stage the blueprint of the repository, and resumes the tool.
 pub(super) fn add_resume_steps(builder: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
-    let name = stage.name();
-    let note = format!(
-        "The plan's overlays/{name}.yaml describes the system as it is after this recovery. Copy it to your \
-         blueprint's overlays, render and commit, because the clusters now reject the previous rendered output. \
-         Then plan again for the loss of each region."
-    );
+    let note = "Your blueprint still describes the system before this recovery, and the clusters now reject its \
+                rendered output. Run `hagen recover commit` with the plan's directory, render, and commit the files. \
+                Then plan again for the loss of each region."
+        .to_owned();
     add_commit_steps(builder, stage, vec![note]);
 }
 
 /// The same steps, with other instructions for the commit.
 pub(super) fn add_commit_steps(builder: &mut ProcedureBuilder<'_>, stage: RecoveryStage, notes: Vec<String>) {
-    let title = format!("Add overlays/{}.yaml to your blueprint", stage.name());
+    let title = "Update your blueprint with hagen recover commit".to_owned();
     let merge = RecoveryStep {
         notes,
         ..builder.manual_step(StepKind::GitMerge, title)

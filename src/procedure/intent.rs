@@ -199,6 +199,13 @@ pub(crate) enum RecoveryStage {
 }
 
 impl RecoveryStage {
+    /// Every stage that a plan can have, in the order in which a recovery passes them.
+    pub(crate) fn all() -> impl Iterator<Item = Self> {
+        let shares = SHARES.map(Self::Share);
+        let last = [Self::Serving, Self::Moved, Self::Settled];
+        [Self::Alone, Self::Joining].into_iter().chain(shares).chain(last)
+    }
+
     /// The name of its tree and its overlay.
     pub(crate) fn name(self) -> String {
         match self {

@@ -6,6 +6,7 @@
 pub(crate) mod approved;
 pub(crate) mod archive;
 pub(crate) mod changes;
+pub(crate) mod commit;
 pub(crate) mod history;
 pub(crate) mod journal;
 #[cfg(feature = "live")]

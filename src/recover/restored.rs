@@ -139,7 +139,7 @@ impl RestoreFacts {
             lines.push(format!("The replacement discarded {}.", self.describe_discarded()));
             lines.push(match &self.undo {
                 Some(time) => format!(
-                    "To undo it, add overlays/settled.yaml to your blueprint, and plan into a new directory with \
+                    "To undo it, run hagen recover commit on this plan, and plan into a new directory with \
                      --restore {} --at {time}.",
                     self.store
                 ),

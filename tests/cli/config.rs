@@ -219,3 +219,30 @@ fn the_schema_takes_the_example_of_the_manual() {
     );
     repository(example).run("validate good.yaml").exits(0);
 }
+
+#[test]
+fn a_command_that_leaves_out_an_overlay_says_so() {
+    const WARNING: &str = "leaves out these overlays of .hagen.yaml: more/a.yaml.";
+    let shell = repository("blueprint: good.yaml\noverlays: [more]\n");
+    shell.write("more/a.yaml", "apiVersion: hagen.dev/v1\nkind: Overlay\n");
+    for command in [
+        "validate",
+        "check",
+        "assess",
+        "graph",
+        "render -o out",
+        "diff --against out --exit-zero",
+        "recover plan --restore postgres.main --at latest -o dr",
+    ] {
+        shell.run(&format!("{command} ./good.yaml")).prints(WARNING);
+    }
+    for files in [
+        "",
+        "good.yaml more",
+        "good.yaml more/a.yaml",
+        "warns.yaml",
+        "good.yaml --no-config",
+    ] {
+        shell.run(&format!("validate {files}")).lacks("leaves out");
+    }
+}

@@ -6,6 +6,8 @@ mod abort;
 mod choose;
 mod cnpg;
 #[cfg(unix)]
+mod commit;
+#[cfg(unix)]
 mod decision;
 mod fence;
 #[cfg(unix)]

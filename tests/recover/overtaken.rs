@@ -67,6 +67,7 @@ fn an_overtaken_plan_can_only_be_closed_and_keeps_its_report() {
     night.run("status dr").exits(1).prints("closed, because");
     night.run("report dr").prints("is closed, because").prints("pg.promote");
     night.run("approve dr tell --because told").exits(2).prints("closed");
+    night.run("commit dr").exits(2).prints("overtaken");
     night.run("run dr").exits(1).prints("refused");
     assert_eq!(record(&night)["main"]["plan"], "another");
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 
-use super::{Blueprint, Endpoint, parse_endpoint};
+use super::{Blueprint, Configured, Endpoint, parse_endpoint};
 use crate::diff::Risk;
 use crate::procedure::step::Phase;
 
@@ -39,6 +39,12 @@ pub enum Recover {
     /// Choose the backup and the timeline of a restore from a listing of its archive. The steps of a plan run this
     /// command.
     Choose(ChooseBackup),
+    /// Write the result of a recovery into your blueprint, and print the change. This needs no cluster.
+    ///
+    /// hagen changes each field in the file that sets it, and keeps your comments and your edits since the plan. Where
+    /// that cannot render the result, as after the loss of a region, it writes a new overlay and lists it in
+    /// `.hagen.yaml`. It changes all files or none, and runs no git command.
+    Commit(Commit),
     /// Show the progress of the recovery.
     Status(Status),
     /// Show the measured times beside the RTO and RPO. Several directories give a table of drills and incidents.
@@ -279,6 +285,22 @@ pub struct Abort {
     /// The directory of the plan.
     #[arg(value_name = "DIR")]
     pub directory: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub struct Commit {
+    /// The directory of the plan.
+    #[arg(value_name = "DIR")]
+    pub directory: PathBuf,
+    /// Your blueprint, then its overlays. Default: the files that `.hagen.yaml` names, or else those that the plan was
+    /// made from.
+    #[arg(value_name = "FILE")]
+    pub files: Vec<PathBuf>,
+    /// Print the change, and write nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+    #[command(flatten)]
+    pub config: Configured,
 }
 
 #[derive(Debug, Args)]

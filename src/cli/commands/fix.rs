@@ -7,9 +7,8 @@ use similar::TextDiff;
 use super::checked::BlueprintRun;
 use crate::cli::Failure;
 use crate::cli::output::Console;
-use crate::cli::whole_file::write_whole;
+use crate::cli::whole_file::{encode_like_file, write_whole};
 use crate::document::edit::{self, Replacement};
-use crate::document::text::Encoding;
 use crate::document::{Document, Source};
 use crate::report::one_line;
 
@@ -67,7 +66,8 @@ pub(crate) fn run(runs: &[BlueprintRun], diff: bool, output: &mut Console) -> Re
             let name = one_line(&source.name);
             output.print_result(&changes.unified_diff().header(&name, &name).to_string());
         } else {
-            replace_file(Path::new(&source.name), text)?;
+            let path = Path::new(&source.name);
+            write_whole(path, encode_like_file(path, text)?)?;
             output.note(&format!("{}: fixed", one_line(&source.name)));
         }
     }
@@ -98,18 +98,4 @@ fn check_editable(document: &Document) -> Result<(), Failure> {
         );
     }
     Ok(())
-}
-
-/// Replaces a file atomically, keeping its mode, encoding and line ends, and following symlinks.
-fn replace_file(path: &Path, text: &str) -> Result<(), Failure> {
-    let failed = |error: std::io::Error| Failure::new(format!("{}: {error}", path.display()));
-    let bytes = std::fs::read(path).map_err(failed)?;
-    let encoding = Encoding::of(&bytes);
-    let has_returns = crate::document::text::decode(bytes).is_ok_and(|old| old.contains('\r') && !old.contains('\n'));
-    let text = &if has_returns {
-        text.replace('\n', "\r")
-    } else {
-        text.to_owned()
-    };
-    write_whole(path, encoding.encode(text))
 }

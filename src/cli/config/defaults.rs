@@ -34,7 +34,7 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
         Command::Recover(Recover::Plan(args)) if !args.again => (&args.blueprint.config, false),
         _ => return Ok(()),
     };
-    let file = CliConfig::find_file(flags);
+    let file = CliConfig::find_file(flags, Path::new("."));
     if let Command::Check(args) = &mut cli.command {
         let named = args.files.clone().unwrap_or_default();
         *if args.changed {
@@ -53,7 +53,9 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
         } else {
             FindingsFormat::Human
         };
-        CliConfig::read(&file, format, output)?.fill_command(&mut cli.command);
+        let config = CliConfig::read(&file, format, output)?;
+        warn_of_left_out_overlays(&config.left_out_files(named_blueprint(&cli.command)), &file, output);
+        config.fill_command(&mut cli.command);
     } else if let Some(files) = unnamed_blueprint(&mut cli.command) {
         files.extend(Some(PathBuf::from(BLUEPRINT_FILE)).filter(|path| path.is_file()));
     }
@@ -72,6 +74,33 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
     missing_argument(&cli.command).map_or(Ok(()), |(what, flag, field)| {
         Err(Failure::new(format!("no {what} was named")).hint(format!("pass {flag}, or add {field} to .hagen.yaml")))
     })
+}
+
+/// The blueprint and the overlays that the command line names.
+fn named_blueprint(command: &Command) -> &[PathBuf] {
+    match command {
+        Command::Validate(args) => &args.blueprint.files,
+        Command::Render(args) => &args.blueprint.files,
+        Command::Check(args) => &args.blueprint,
+        Command::Assess(args) => &args.blueprint.files,
+        Command::Diff(args) => &args.blueprint.files,
+        Command::Graph(args) => &args.blueprint.files,
+        Command::Recover(Recover::Plan(args)) => &args.blueprint.files,
+        _ => &[],
+    }
+}
+
+fn warn_of_left_out_overlays(left_out: &[PathBuf], config_file: &Path, output: &mut Console) {
+    if left_out.is_empty() {
+        return;
+    }
+    let names: Vec<String> = left_out.iter().map(|file| file.display().to_string()).collect();
+    output.note(&format!(
+        "warning: The command line leaves out these overlays of {}: {}. To use them, name no file. To leave them out \
+         on purpose, pass --no-config.",
+        config_file.display(),
+        names.join(", ")
+    ));
 }
 
 fn parse_excluded(patterns: &[String]) -> Result<Excluded, Failure> {
@@ -298,16 +327,6 @@ impl CliConfig {
         let mut own = Vec::new();
         self.fill_blueprint(&mut own);
         own.is_empty() || files.iter().map(|file| paths::relative_to_cwd(file)).eq(own)
-    }
-
-    fn fill_blueprint(&self, files: &mut Vec<PathBuf>) {
-        self.fill_paths(files, self.settings.blueprint.iter().chain(&self.settings.overlays));
-    }
-
-    fn fill_paths<'a>(&self, flag: &mut Vec<PathBuf>, written: impl IntoIterator<Item = &'a String>) {
-        if flag.is_empty() {
-            flag.extend(written.into_iter().map(|path| self.resolve_path(path)));
-        }
     }
 
     fn fill_path(&self, flag: &mut Option<PathBuf>, written: Option<&String>) {

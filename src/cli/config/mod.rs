@@ -1,10 +1,12 @@
 //! `.hagen.yaml`: the arguments that a repository would otherwise repeat in every command. It is found and read here.
 
+mod blueprint_files;
 mod defaults;
 mod settings;
 
 use std::path::{Path, PathBuf};
 
+pub(crate) use blueprint_files::{ConfiguredBlueprint, find_configured_blueprint};
 pub(crate) use defaults::apply_defaults;
 use settings::CliSettings;
 pub(crate) use settings::schema;
@@ -25,12 +27,12 @@ struct CliConfig {
 }
 
 impl CliConfig {
-    /// The file that was named, or the nearest one from here up to the top of the repository.
-    fn find_file(flags: &Configured) -> Option<PathBuf> {
+    /// The file that was named, or the nearest one from a directory up to the top of the repository.
+    fn find_file(flags: &Configured, directory: &Path) -> Option<PathBuf> {
         if flags.no_config || flags.config.is_some() {
             return flags.config.clone();
         }
-        let here = std::env::current_dir().ok()?;
+        let here = paths::normalize(directory);
         let steps = here
             .ancestors()
             .position(paths::is_repository_root)
@@ -99,6 +101,16 @@ impl CliConfig {
                 );
                 Err(Failure::new(format!("{} cannot be used", file.display())).hint(HINT))
             }
+        }
+    }
+
+    fn fill_blueprint(&self, files: &mut Vec<PathBuf>) {
+        self.fill_paths(files, self.settings.blueprint.iter().chain(&self.settings.overlays));
+    }
+
+    fn fill_paths<'a>(&self, flag: &mut Vec<PathBuf>, written: impl IntoIterator<Item = &'a String>) {
+        if flag.is_empty() {
+            flag.extend(written.into_iter().map(|path| self.resolve_path(path)));
         }
     }
 

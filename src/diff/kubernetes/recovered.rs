@@ -37,8 +37,8 @@ pub(crate) fn rate_recovery_changes(blueprint: &Blueprint, rendered: &Value, liv
              {deployed}, and the output has epoch {epoch}"
         );
         let rating = RiskRating::new(Risk::DataLoss, why).by(
-            "do not apply this output: add the last overlay that `hagen recover` applied (in the plan's overlays/) \
-             to the blueprint",
+            "do not apply this output: run `hagen recover commit` on the plan of the last recovery, and render \
+             again",
         );
         let at = path::format_path(&["metadata", "annotations", EPOCH].map(|key| Step::Key(key.to_owned())));
         // The server's refusal has the same cause, and its usual advice, to delete the object, would do harm.

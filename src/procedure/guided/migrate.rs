@@ -417,8 +417,8 @@ impl MigrationSteps<'_, '_> {
         self.builder.add_step(settle);
 
         let mut notes = vec![
-            "The plan's overlays/settled.yaml removes migrateFrom and raises the epoch. Copy it to your blueprint's \
-             overlays, render and commit. The previous rendered output would point the clients at the source."
+            "Run `hagen recover commit` with the plan's directory: it removes migrateFrom and raises the epoch. Then \
+             render and commit. The previous rendered output would point the clients at the source."
                 .to_owned(),
         ];
         if !self.scope.one_off_jobs.is_empty() {

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use super::patch::flow_yaml;
 use crate::blueprint::Blueprint;
+use crate::document::print::flow_yaml;
 
 /// Sentences about the values of all stages, each once.
 #[derive(Default)]

@@ -10,18 +10,20 @@ mod declared;
 mod edit;
 mod managed;
 mod names;
-mod patch;
+pub(super) mod patch;
 mod region;
 mod stores;
 mod taken_over;
 #[cfg(test)]
 mod tests;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::blueprint::load::{self, Input, Loaded};
+use crate::blueprint::schema::FOLLOWS;
 use crate::blueprint::{Blueprint, Region};
 use crate::document::plain;
+use crate::document::print::{block_yaml, flow_yaml};
 use crate::procedure::intent::{Intent, NewRegion, RecoveryStage, RollbackTarget, SHARES, shares_traffic};
 use crate::procedure::restore::last_stage;
 use edit::{Notes, StageEditor};
@@ -66,14 +68,8 @@ pub(crate) fn build_overlays(loaded: &Loaded, intent: &Intent) -> Result<Overlay
                 }
             }
         }
-        let fields = patch::block_yaml(&patch::merge_patch(&before, &after), 0);
-        texts.push((
-            stage,
-            format!(
-                "# {}\napiVersion: hagen.dev/v1\nkind: Overlay\n{fields}",
-                overlay_title(intent, stage)
-            ),
-        ));
+        let followed = (u64::from(blueprint.spec.metadata.epoch), loaded.environment.as_deref());
+        texts.push((stage, overlay_text(intent, stage, followed, &before, &after)));
     }
     Ok(Overlays {
         stages: texts,
@@ -81,6 +77,28 @@ pub(crate) fn build_overlays(loaded: &Loaded, intent: &Intent) -> Result<Overlay
         guessed: notes.guessed,
         missing: notes.missing,
     })
+}
+
+/// The overlay that turns the fields `before` into those of a stage. `followed` is the epoch that `before` has in the
+/// environment of the recovery, and that environment.
+pub(crate) fn overlay_text(
+    intent: &Intent,
+    stage: RecoveryStage,
+    followed: (u64, Option<&str>),
+    before: &Value,
+    after: &Value,
+) -> String {
+    let follows = match followed {
+        (0, _) => None,
+        (epoch, None) => Some(json!({"epoch": epoch})),
+        (epoch, Some(name)) => Some(json!({"epoch": epoch, "environment": name})),
+    };
+    format!(
+        "# {}\napiVersion: hagen.dev/v1\nkind: Overlay\n{}{}",
+        overlay_title(intent, stage),
+        follows.map_or_else(String::new, |value| format!("{FOLLOWS}: {}\n", flow_yaml(&value))),
+        block_yaml(&patch::merge_patch(before, after), 0)
+    )
 }
 
 fn list_stages(blueprint: &Blueprint, intent: &Intent) -> Vec<RecoveryStage> {

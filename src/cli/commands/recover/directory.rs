@@ -37,13 +37,18 @@ pub(crate) fn digest_path(root: &Path) -> String {
         .filter_entry(is_shown)
         .flatten();
     let line = |entry: walkdir::DirEntry| {
-        let mut bytes = std::fs::read(entry.path()).ok()?;
-        bytes.retain(|byte| *byte != b'\r');
-        Some(format!(
-            "{} {}\n",
-            write::digest(&bytes),
-            paths::with_slashes(entry.path().strip_prefix(root).ok()?)
-        ))
+        let name = paths::with_slashes(entry.path().strip_prefix(root).ok()?);
+        Some(digest_line(std::fs::read(entry.path()).ok()?, &name))
     };
     write::digest(entries.filter_map(line).collect::<String>().as_bytes())
+}
+
+/// What [`digest_path`] returns for a file with this content.
+pub(crate) fn digest_file(content: Vec<u8>) -> String {
+    write::digest(digest_line(content, "").as_bytes())
+}
+
+fn digest_line(mut content: Vec<u8>, name: &str) -> String {
+    content.retain(|byte| *byte != b'\r');
+    format!("{} {name}\n", write::digest(&content))
 }

@@ -27,6 +27,14 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
     {
         return Ok(intent);
     }
+    let lost_regions = &blueprint.spec.lost_regions;
+    if let Some(lost) = args.lost.as_ref().filter(|lost| lost_regions.contains_key(*lost)) {
+        return refuse(
+            format!("your files mark {lost} as lost already"),
+            "to continue that recovery, for example with --as, pass --no-config and name your files without its \
+             overlay",
+        );
+    }
     for region in args.lost.iter().chain(&args.to) {
         if blueprint.spec.reserve_regions.contains_key(region) {
             return refuse(
@@ -54,7 +62,7 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
         (None, Some(to)) if to == primary => {
             return refuse(
                 format!("{to} is primary already"),
-                "to move back, also name the last plan's overlay: overlays/moved.yaml, or serving.yaml after a loss",
+                "to move back, first run `hagen recover commit` on the last plan, or also name its last overlay",
             );
         }
         (None, Some(to)) => {

@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::anyhow;
 
+use super::commit::recorded::commit_advice;
 use super::{directory, ready, stale};
 use crate::blueprint::names::METRIC_DRILL;
 use crate::cli::args::recover::{Apply, Decide, Run};
@@ -52,13 +53,8 @@ fn refusal_reason(args: &Run, root: &Path, saved: &SavedPlan) -> Option<String> 
     if let Some(why) = stale::changed_part(root, saved) {
         return Some(why);
     }
-    if let Some(why) = stale::changed_source(root, saved).filter(|_| !args.keep_plan) {
-        // After the cutover, the user removes `migrateFrom`. No migration can be planned from that blueprint.
-        // The same holds for a rollback, after which the user sets the field again.
-        if saved.procedure.intent.moves_clients() && directory::read_journal(root, saved, None).is_final(saved) {
-            return None;
-        }
-        return Some(format!("{why}, or pass --keep-plan"));
+    if let Some(why) = stale::source_refusal(root, saved).filter(|_| !args.keep_plan) {
+        return Some(why);
     }
     let is_forbidden = args.drill && !saved.allows_drills;
     is_forbidden.then(|| {
@@ -139,6 +135,7 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
             RecoveryOutcome::Replanned => {}
             RecoveryOutcome::Refused(why) => return refuse(&why),
             RecoveryOutcome::Open => {
+                commit_advice(&root, &saved, &named).iter().for_each(|line| print(line));
                 print("Not done yet. Run the same command again to continue.");
                 return Ok(ExitStatus::DoesNotPass);
             }
@@ -155,6 +152,7 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
                     print(&facts.summary().join("\n"));
                     facts.rollback_sql.iter().for_each(|line| print(&format!("  {line}")));
                 }
+                commit_advice(&root, &saved, &named).iter().for_each(|line| print(line));
                 print(&format!(
                     "Done. To see how long it took, run: hagen recover report {}",
                     shell_word(&named)

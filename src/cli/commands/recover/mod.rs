@@ -3,6 +3,7 @@
 #[cfg(feature = "live")]
 mod apply;
 mod choose;
+mod commit;
 mod directory;
 mod intent;
 #[cfg(feature = "live")]
@@ -43,6 +44,7 @@ pub(crate) fn run(command: &Recover, output: &mut Console) -> Result<ExitStatus,
         Recover::Leftovers(args) => leftovers::run(&args.directory, output),
         #[cfg(not(feature = "live"))]
         Recover::Leftovers(_) => Err(live::absent()),
+        Recover::Commit(args) => commit::run(args, output),
         Recover::Status(args) => show::print_status(args, output),
         Recover::Report(args) => show::print_report(args, output),
     }

@@ -41,7 +41,7 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
             "postgres.{name} still has `migrateFrom`, so its data is in {} and not in its backups",
             source.address(cluster)
         ))
-        .hint("use the source's own backups; after a migration, also pass its overlays/settled.yaml"));
+        .hint("use the source's own backups; after a migration, first run `hagen recover commit` on its plan"));
     }
     refuse_other_backups(blueprint, cluster)?;
     if cluster.spec.backup.is_none() {

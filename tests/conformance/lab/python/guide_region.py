@@ -72,7 +72,7 @@ def fail_back(me):
     is_leading(me, me.east, me.west)
     operated.has_every_row(me, me.east, me.west)
     me.page.follow("10. Verify and record the drill")
-    me.files = ["blueprint.yaml", "west.yaml", "after-drill.yaml", "after-failback.yaml"]
+    me.files = ["blueprint.yaml", "west.yaml"]
     operated.no_difference(me)
 
 

@@ -99,7 +99,6 @@ def replace_production(me):
 
 
 def read_the_discarded_rows(me):
-    me.files.append("restored.yaml")
     me.plan(f"--restore postgres.{CLUSTER} --at {me.report()['restore']['undo']}", "undo")
     me.run(says="WAITS   decide.replace")
     found = me.type("bash undo/steps/restore.sh psql -At -c 'SELECT count(*), max(id) FROM orders'").strip()
