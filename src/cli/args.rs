@@ -295,7 +295,7 @@ pub struct Render {
     /// Print the Kubernetes objects instead of writing files.
     #[arg(long)]
     pub stdout: bool,
-    /// Overwrite files that were edited by hand.
+    /// Overwrite files that were edited by hand, and output that has a higher epoch than the blueprint.
     #[arg(long)]
     pub force: bool,
     /// Selects the parts to render and the templates.

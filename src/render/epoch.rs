@@ -21,3 +21,11 @@ pub(super) fn stamp_epoch(blueprint: &Blueprint, artifact: &mut Artifact) {
     }
     artifact.text = exact_copy(&text);
 }
+
+/// The highest epoch of the objects in a rendered file.
+pub(crate) fn read_epoch(text: &str) -> u32 {
+    let epochs = manifest::split_documents(text)
+        .filter(|object| object.text().contains(EPOCH))
+        .filter_map(|object| object.metadata()["annotations"][EPOCH].as_str()?.parse().ok());
+    epochs.max().unwrap_or(0)
+}

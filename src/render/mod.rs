@@ -15,7 +15,7 @@ mod chaos;
 mod cloudnative;
 mod dns;
 mod docs;
-mod epoch;
+pub(crate) mod epoch;
 mod expected;
 mod exports;
 mod fence;

@@ -7,6 +7,7 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use super::Request;
 use crate::render::{Artifact, ArtifactKind, Family, Install, Object};
 
 /// The name of the lock file.
@@ -14,6 +15,10 @@ pub const LOCK: &str = "hagen.lock.json";
 
 /// The version of its form. Form 1 also had a digest of the whole blueprint, in which any two branches conflicted.
 pub(crate) const FORMAT: u32 = 2;
+
+/// The form of a lock that also has an epoch. Only the output of a blueprint after a recovery gets it, and an earlier
+/// hagen, which would lower the epoch, then refuses the directory.
+pub(super) const EPOCH_FORMAT: u32 = 3;
 
 /// The version of hagen that writes it.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -71,6 +76,32 @@ pub struct Lock {
     pub files: Vec<LockedFile>,
 }
 
+/// The fields of a lock that can be read whatever its form is.
+#[derive(Deserialize)]
+struct LockHead {
+    format: u32,
+    #[serde(default)]
+    hagen: String,
+    #[serde(default)]
+    epoch: u32,
+}
+
+impl LockHead {
+    fn parse(bytes: &[u8]) -> Option<Self> {
+        serde_json::from_slice(bytes).ok()
+    }
+
+    fn newer_format_error(&self) -> Option<String> {
+        (self.format > EPOCH_FORMAT).then(|| {
+            format!(
+                "a newer hagen wrote it (format {}); install hagen {}",
+                self.format,
+                self.hagen.escape_debug()
+            )
+        })
+    }
+}
+
 impl LockedFile {
     /// The entry of a rendered file.
     pub fn of(artifact: &Artifact, objects: Vec<Object>) -> Self {
@@ -112,33 +143,47 @@ impl Lock {
 
     /// Reads a lock file of any form up to this version's.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
-        match Self::newer_format_error(bytes) {
-            Some(why) => Err(why),
-            None => serde_json::from_slice(bytes).map_err(|error| error.to_string()),
+        let head = LockHead::parse(bytes);
+        if let Some(why) = head.as_ref().and_then(LockHead::newer_format_error) {
+            return Err(why);
         }
+        let lock = if head.is_some_and(|head| head.format == EPOCH_FORMAT) {
+            Self::parse_without_epoch(bytes)
+        } else {
+            serde_json::from_slice(bytes)
+        };
+        lock.map_err(|error| error.to_string())
+    }
+
+    /// This released type cannot get a field, so [`Self::read_epoch`] reads the epoch.
+    fn parse_without_epoch(bytes: &[u8]) -> serde_json::Result<Self> {
+        let mut fields: serde_json::Map<String, serde_json::Value> = serde_json::from_slice(bytes)?;
+        fields.shift_remove("epoch");
+        serde_json::from_value(fields.into())
+    }
+
+    /// The epoch in a lock file, or 0 if it has none.
+    pub(super) fn read_epoch(bytes: &[u8]) -> u32 {
+        LockHead::parse(bytes).map_or(0, |head| head.epoch)
+    }
+
+    /// Whether the lock is for the blueprint and the environment of a request.
+    pub(super) fn belongs_to(&self, request: &Request<'_>) -> bool {
+        self.blueprint == request.blueprint && self.environment.as_deref() == request.environment
     }
 
     /// An error message if the lock's format needs a newer hagen.
     pub(super) fn newer_format_error(bytes: &[u8]) -> Option<String> {
-        #[derive(Deserialize)]
-        struct Head {
-            format: u32,
-            #[serde(default)]
-            hagen: String,
-        }
-        let head = serde_json::from_slice::<Head>(bytes)
-            .ok()
-            .filter(|head| head.format > FORMAT)?;
-        Some(format!(
-            "a newer hagen wrote it (format {}); install hagen {}",
-            head.format,
-            head.hagen.escape_debug()
-        ))
+        LockHead::parse(bytes)?.newer_format_error()
     }
 
     /// Serializes the lock. git treats changes to adjacent lines as a conflict, so each file's changing fields share
     /// one line between two stable ones.
     pub fn text(&self) -> String {
+        self.text_with_epoch(0)
+    }
+
+    pub(super) fn text_with_epoch(&self, epoch: u32) -> String {
         // Growing would leave copies of several megabytes behind; capacity that stays unused takes no memory.
         let size: usize = self
             .files
@@ -151,6 +196,9 @@ impl Lock {
         let _ = writeln!(text, "  \"hagen\": {},", to_json(&self.hagen));
         let _ = writeln!(text, "  \"blueprint\": {},", to_json(&self.blueprint));
         let _ = writeln!(text, "  \"environment\": {},", to_json(&self.environment));
+        if epoch > 0 {
+            let _ = writeln!(text, "  \"epoch\": {epoch},");
+        }
         if self.format == 1 {
             let _ = writeln!(text, "  \"model\": {},", to_json(&self.model));
         }

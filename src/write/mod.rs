@@ -6,6 +6,7 @@
 
 mod attributes;
 mod commit;
+mod epoch;
 mod error;
 mod kustomization;
 mod lock;
@@ -18,6 +19,7 @@ mod state;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+pub(crate) use epoch::{EpochWriteError, LowerEpoch};
 pub use error::{Conflict, ConflictKind, WriteError};
 pub use lock::{LOCK, Lock, LockedFile, digest};
 pub use merge::{History, Merge};
@@ -139,17 +141,42 @@ pub fn write_with(
     request: &Request<'_>,
     history: History<'_>,
 ) -> Result<(Outcome, Before), WriteError> {
+    write_directory(env, root, request, history, |state| Ok(epoch::locked_epoch(state)))
+}
+
+/// The same for a blueprint of this epoch. The lock records the epoch, and only `force` lowers it.
+pub(crate) fn write_at_epoch(
+    env: &dyn Env,
+    root: &Path,
+    request: &Request<'_>,
+    history: History<'_>,
+    epoch: u32,
+) -> Result<(Outcome, Before), EpochWriteError> {
+    write_directory(env, root, request, history, |state| {
+        epoch::choose_epoch(state, request, epoch)
+    })
+}
+
+/// `choose_epoch` sees the directory while it is locked, and after an interrupted run was finished.
+fn write_directory<E: From<WriteError>>(
+    env: &dyn Env,
+    root: &Path,
+    request: &Request<'_>,
+    history: History<'_>,
+    choose_epoch: impl FnOnce(&State) -> Result<u32, E>,
+) -> Result<(Outcome, Before), E> {
     paths::refuse_unsafe(request.files)?;
     let root = ensure_root(env, root)?;
     let running = root.join(RUNNING);
     let guard = env.lock(&running).map_err(|e| WriteError::io("lock", &running, e))?;
     let Some(guard) = guard else {
-        return Err(WriteError::Busy { root });
+        return Err(WriteError::Busy { root }.into());
     };
     let recovered = commit::recover_interrupted(env, &root, request.force)?;
     let mut state = State::read_with_force(env, &root, request.files, request.force)?;
+    let epoch = choose_epoch(&state)?;
     merge::adopt_merged_files(&mut state, request.files, history);
-    let plan = plan::plan_writes(request, &state)?;
+    let plan = plan::plan_writes(request, &state, epoch)?;
     let refused = plan
         .conflicts
         .iter()
@@ -158,7 +185,8 @@ pub fn write_with(
         return Err(WriteError::Conflicts {
             root,
             conflicts: plan.conflicts,
-        });
+        }
+        .into());
     }
     commit::apply_plan(env, &root, &plan)?;
     drop(guard);
@@ -177,7 +205,7 @@ pub fn write_with(
 
 /// Compares a directory with the files; nothing is written. Empty when it is up to date.
 pub fn check(env: &dyn Env, root: &Path, request: &Request<'_>) -> Result<Vec<Difference>, WriteError> {
-    Ok(compare_tree(env, root, request, &|_, _| Vec::new())?.0)
+    Ok(compare_tree(env, root, request, &|_, _| Vec::new(), None)?.0)
 }
 
 /// Compares a directory with the files, and says what differs in each: what is there against what would be written, as
@@ -194,16 +222,38 @@ pub fn check_with(
     history: History<'_>,
     with_diffs: bool,
 ) -> Result<(Vec<(Difference, String)>, Before), WriteError> {
-    let (differences, state) = compare_tree(env, root, request, history)?;
+    let comparison = check_at_epoch(env, root, request, history, with_diffs, None)?;
+    Ok((comparison.differences, comparison.before))
+}
+
+/// How a directory differs from the files of a request.
+pub(crate) struct DirectoryComparison {
+    /// Each difference with its unified diff.
+    pub differences: Vec<(Difference, String)>,
+    pub before: Before,
+    pub lower_epoch: Option<LowerEpoch>,
+}
+
+/// The same for a blueprint of this epoch. Without an epoch, that of the directory counts.
+pub(crate) fn check_at_epoch(
+    env: &dyn Env,
+    root: &Path,
+    request: &Request<'_>,
+    history: History<'_>,
+    with_diffs: bool,
+    epoch: Option<u32>,
+) -> Result<DirectoryComparison, WriteError> {
+    let (differences, state) = compare_tree(env, root, request, history, epoch)?;
     let with_diff = |difference: Difference| {
         let artifact = request.files.get(&difference.path).filter(|_| with_diffs);
         let diff = artifact.map(|artifact| plan::unified_diff(artifact, state.at(&difference.path)));
         (difference, diff.unwrap_or_default())
     };
-    Ok((
-        differences.into_iter().map(with_diff).collect(),
-        Before::from_state(&state),
-    ))
+    Ok(DirectoryComparison {
+        differences: differences.into_iter().map(with_diff).collect(),
+        before: Before::from_state(&state),
+        lower_epoch: epoch.and_then(|epoch| LowerEpoch::find(&state, request, epoch)),
+    })
 }
 
 fn compare_tree(
@@ -211,6 +261,7 @@ fn compare_tree(
     root: &Path,
     request: &Request<'_>,
     history: History<'_>,
+    epoch: Option<u32>,
 ) -> Result<(Vec<Difference>, State), WriteError> {
     paths::refuse_unsafe(request.files)?;
     let there = env.look(root).map_err(|e| WriteError::io("read", root, e))?;
@@ -223,7 +274,8 @@ fn compare_tree(
     }
     let mut state = State::read(env, &root, request.files)?;
     merge::adopt_merged_files(&mut state, request.files, history);
-    let mut differences = plan::find_differences(request, &state)?;
+    let epoch = epoch.unwrap_or_else(|| epoch::locked_epoch(&state));
+    let mut differences = plan::find_differences(request, &state, epoch)?;
     let journal = root.join(JOURNAL);
     if env
         .look(&journal)

@@ -7,7 +7,7 @@ use rayon::prelude::*;
 use similar::TextDiff;
 
 use super::error::{Conflict, ConflictKind, WriteError};
-use super::lock::{FORMAT, VERSION, digest};
+use super::lock::{EPOCH_FORMAT, FORMAT, VERSION, digest};
 use super::state::{Found, State};
 use super::{Difference, LOCK, Lock, LockedFile, Request, Staleness, attributes, kustomization};
 use crate::render::{Artifact, ArtifactKind, Family};
@@ -46,8 +46,8 @@ pub struct Plan<'a> {
     pub lock: Option<String>,
 }
 
-pub(crate) fn plan_writes<'a>(request: &Request<'a>, state: &State) -> Result<Plan<'a>, WriteError> {
-    let merged = update_lock(request, state)?;
+pub(crate) fn plan_writes<'a>(request: &Request<'a>, state: &State, epoch: u32) -> Result<Plan<'a>, WriteError> {
+    let merged = update_lock(request, state, epoch)?;
     let mut plan = Plan::default();
     let obsolete: BTreeSet<&str> = merged.removed.iter().map(|file| file.path.as_str()).collect();
     for entry in merged.rendered_entries() {
@@ -107,14 +107,18 @@ pub(crate) fn plan_writes<'a>(request: &Request<'a>, state: &State) -> Result<Pl
         plan.upkeep.insert(file.path.clone());
         plan.writes.push(file);
     }
-    let text = merged.lock.text();
+    let text = merged.lock.text_with_epoch(epoch);
     plan.lock = (text != state.lock_text).then_some(text);
     Ok(plan)
 }
 
 /// Lists the files that differ from the rendered tree.
-pub(crate) fn find_differences(request: &Request<'_>, state: &State) -> Result<Vec<Difference>, WriteError> {
-    let merged = update_lock(request, state)?;
+pub(crate) fn find_differences(
+    request: &Request<'_>,
+    state: &State,
+    epoch: u32,
+) -> Result<Vec<Difference>, WriteError> {
+    let merged = update_lock(request, state, epoch)?;
     let obsolete: BTreeSet<&str> = merged.removed.iter().map(|file| file.path.as_str()).collect();
     let mut differences = Vec::new();
     let mut differs = |path: &str, what| {
@@ -143,7 +147,7 @@ pub(crate) fn find_differences(request: &Request<'_>, state: &State) -> Result<V
             differs(&file.path, Staleness::Extra);
         }
     }
-    if state.conflicted.contains(LOCK) || differences.is_empty() && !is_current(state, &merged.lock) {
+    if state.conflicted.contains(LOCK) || differences.is_empty() && !is_current(state, &merged.lock, epoch) {
         let what = if state.lock.is_some() {
             Staleness::Stale
         } else {
@@ -159,13 +163,13 @@ pub(crate) fn find_differences(request: &Request<'_>, state: &State) -> Result<V
 
 /// Whether the lock in the directory needs no writing. That of another version need only name the same contents: an
 /// upgrade that changes no file fails no check.
-fn is_current(state: &State, new: &Lock) -> bool {
+fn is_current(state: &State, new: &Lock, epoch: u32) -> bool {
     fn file_digests(lock: &Lock) -> impl Iterator<Item = (&String, &String)> {
         lock.files.iter().map(|file| (&file.path, &file.sha256))
     }
     match state.sides.as_slice() {
         [old] if old.other_version().is_some() => file_digests(old).eq(file_digests(new)),
-        _ => new.text() == state.lock_text,
+        _ => new.text_with_epoch(epoch) == state.lock_text,
     }
 }
 
@@ -194,10 +198,10 @@ impl<'a> LockUpdate<'a> {
     }
 }
 
-fn update_lock<'a>(request: &Request<'_>, state: &'a State) -> Result<LockUpdate<'a>, WriteError> {
+fn update_lock<'a>(request: &Request<'_>, state: &'a State, epoch: u32) -> Result<LockUpdate<'a>, WriteError> {
     let old_lock = state.lock.as_ref();
     if let Some(lock) = old_lock
-        && (lock.blueprint != request.blueprint || lock.environment.as_deref() != request.environment)
+        && !lock.belongs_to(request)
     {
         return Err(WriteError::Foreign {
             root: state.root.clone(),
@@ -259,7 +263,7 @@ fn update_lock<'a>(request: &Request<'_>, state: &'a State) -> Result<LockUpdate
     let mut files: Vec<LockedFile> = picked.into_iter().chain(kept).collect();
     files.sort_by(|a, b| a.path.cmp(&b.path));
     let lock = Lock {
-        format: FORMAT,
+        format: if epoch > 0 { EPOCH_FORMAT } else { FORMAT },
         hagen: VERSION.to_owned(),
         blueprint: request.blueprint.to_owned(),
         environment: request.environment.map(str::to_owned),

@@ -7,6 +7,7 @@ mod connections;
 mod contexts;
 mod dashboards;
 mod drills;
+mod epoch;
 mod epoch_policy;
 mod escaping;
 mod examples;

@@ -16,7 +16,7 @@ use crate::env::Os;
 use crate::render::{ArtifactKind, ArtifactSet, Selection};
 use crate::report::{self, Format, Section};
 use crate::state::merge;
-use crate::write::{self, Before, Request};
+use crate::write::{self, Before, EpochWriteError, LowerEpoch, Request};
 
 const README: &str = "README.md";
 
@@ -130,21 +130,27 @@ fn render_tree(
         force: args.force,
     };
     let history = |paths: &[&str], is_marked: bool| merge::merges(&root, paths, is_marked);
+    let epoch = blueprint.spec.metadata.epoch;
     if args.check {
         // An annotation stands at the first line that differs.
         let with_diffs = args.diff || args.format == FindingsFormat::Github;
-        let (mut differences, before) =
-            write::check_with(&Os, &root, &request, &history, with_diffs).map_err(write_failure)?;
+        let mut comparison =
+            write::check_at_epoch(&Os, &root, &request, &history, with_diffs, Some(epoch)).map_err(write_failure)?;
         let mut masks = Masks::default();
-        differences.iter_mut().for_each(|(_, diff)| *diff = masks.patch(diff));
-        stale::report_differences(args, section, &root, &differences, &before, output);
-        return Ok(if differences.is_empty() {
-            ExitStatus::Ok
-        } else {
-            ExitStatus::DoesNotPass
-        });
+        for (_, diff) in &mut comparison.differences {
+            *diff = masks.patch(diff);
+        }
+        stale::report_differences(args, section, &root, &comparison, output);
+        return Ok(
+            if comparison.differences.is_empty() && comparison.lower_epoch.is_none() {
+                ExitStatus::Ok
+            } else {
+                ExitStatus::DoesNotPass
+            },
+        );
     }
-    let (outcome, before) = write::write_with(&Os, &root, &request, &history).map_err(write_failure)?;
+    let (outcome, before) = write::write_at_epoch(&Os, &root, &request, &history, epoch)
+        .map_err(|error| epoch_write_failure(error, &root))?;
     if args.format == FindingsFormat::Json {
         let files = serde_json::json!({
             "created": outcome.created,
@@ -166,6 +172,15 @@ fn render_tree(
         });
     }
     Ok(ExitStatus::Ok)
+}
+
+pub(super) fn epoch_write_failure(error: EpochWriteError, root: &Path) -> Failure {
+    match error {
+        EpochWriteError::Write(error) => write_failure(error),
+        EpochWriteError::Lower(lower) => {
+            Failure::new(format!("nothing was written: {}", lower.describe(root))).hint(LowerEpoch::FIX)
+        }
+    }
 }
 
 /// Masks the diffs in the error: a manual edit may contain a credential, and this goes into logs.

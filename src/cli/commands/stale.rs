@@ -7,7 +7,7 @@ use crate::cli::args::{FindingsFormat, Render};
 use crate::cli::output::Console;
 use crate::cli::paths;
 use crate::report::{self, Section};
-use crate::write::{Before, Difference, Staleness};
+use crate::write::{Before, Difference, DirectoryComparison, LowerEpoch, Staleness};
 
 pub(super) const CHANGES: &str = "hagen's CHANGELOG.md lists the files that differ between versions";
 
@@ -16,10 +16,14 @@ pub(super) fn report_differences(
     args: &Render,
     section: Section<'_>,
     root: &Path,
-    differences: &[(Difference, String)],
-    before: &Before,
+    comparison: &DirectoryComparison,
     output: &mut Console,
 ) {
+    let DirectoryComparison {
+        differences,
+        before,
+        lower_epoch,
+    } = comparison;
     match args.format {
         FindingsFormat::Json => {
             let all: Vec<_> = differences
@@ -43,7 +47,10 @@ pub(super) fn report_differences(
             }
         }
     }
-    output.note(&summary_line(root, differences, before));
+    output.note(&match lower_epoch {
+        Some(lower) => format!("{}\nnext: {}", lower.describe(root), LowerEpoch::FIX),
+        None => summary_line(root, differences, before),
+    });
 }
 
 /// The first line of a file that a unified diff changes.

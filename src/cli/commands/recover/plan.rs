@@ -9,6 +9,7 @@ use crate::blueprint::Blueprint;
 use crate::blueprint::load::{Decoded, Loaded};
 use crate::blueprint::version::VERSION;
 use crate::cli::args::{Rendering, recover::Plan as Args};
+use crate::cli::commands::render::epoch_write_failure;
 use crate::cli::commands::rendering::{self, VerifiedRender, report_invalid};
 use crate::cli::commands::templates;
 use crate::cli::output::Console;
@@ -440,7 +441,9 @@ fn save_plan(
             objects,
             force: true,
         };
-        write::write(&Os, &root.join(stage.name()), &request).map_err(|error| Failure::new(error.to_string()))?;
+        let tree = root.join(stage.name());
+        write::write_at_epoch(&Os, &tree, &request, &|_, _| Vec::new(), blueprint.spec.metadata.epoch)
+            .map_err(|error| epoch_write_failure(error, &tree))?;
     }
     saved
         .parts
