@@ -154,6 +154,29 @@ fn a_stored_plan_without_that_guard_looks_for_writes_to_the_source() {
         .prints("was written to");
 }
 
+#[test]
+fn a_migration_of_0_5_0_goes_on_without_a_second_copy_and_is_recorded() {
+    let world = planned();
+    world
+        .0
+        .write("dr/plan.json", include_str!("../released/recoveries/0.5.0/plan.json"));
+    world.0.write(
+        "dr/journal.jsonl",
+        include_str!("../released/recoveries/0.5.0/journal.jsonl"),
+    );
+    world.0.write(
+        "world/facts",
+        "rehearsed=yes\nstopped=yes\nfrozen=yes\ncopied=yes\nverified=yes\n",
+    );
+    world.run("status dr").exits(1).prints(" NOW  migrate.switch");
+
+    world.run("run dr --until migrate.switch").exits(0);
+    assert_eq!(world.changes(), "switch\n");
+    let map = json(&world.0.read("world/configmap"));
+    let record = json(map["data"]["current.json"].as_str().unwrap());
+    assert_eq!(record["main"]["operation"], "migration");
+}
+
 /// Makes kubectl list the objects of `migrate_referrers.yaml`, and the plan's own manifests with `migrateFrom`.
 fn add_live_objects(world: &Outage) {
     let namespace = json(&world.0.read("dr/plan.json"))["namespace"].clone();
