@@ -151,6 +151,9 @@ pub struct ApplyStage {
     /// Leave out the objects of these kinds.
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
     pub skip_kind: Vec<String>,
+    /// Only the objects of these kinds.
+    #[arg(long, value_name = "KINDS", value_delimiter = ',')]
+    pub kind: Vec<String>,
     /// Only create the objects that the cluster lacks, and give the Namespace its labels.
     #[arg(long, conflicts_with = "from")]
     pub missing: bool,

@@ -151,8 +151,14 @@ impl RollbackSteps<'_, '_> {
             prepare: None,
             resume: None,
         };
+        // The difference assumes the migration's objects. But an interrupted migration may not have created the policy
+        // that enforces the epoch, because epoch 0 has none.
+        let policy = objects
+            .creation_command(&RecoveryStage::Settled.name())
+            .with_args(&["--kind=Namespace,ValidatingAdmissionPolicy,ValidatingAdmissionPolicyBinding"]);
         let apply = self
             .step(StepKind::RollbackApply, "Point the clients at the source")
+            .with_command(policy)
             .with_action(change)
             .after([objects.check_applied().check_once().overrulable()]);
         self.builder.add_step(apply);

@@ -13,6 +13,7 @@ pub(crate) fn run(args: &ApplyStage, output: &mut Console) -> Result<ExitStatus,
         to: &args.to,
         selector,
         keeps_epoch: args.keep_epoch,
+        only_kinds: &args.kind,
         skipped_kinds: &args.skip_kind,
         only_missing: args.missing,
     };

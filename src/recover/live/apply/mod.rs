@@ -29,6 +29,8 @@ pub(crate) struct StageTrees<'a> {
     pub to: &'a Path,
     pub selector: &'a str,
     pub keeps_epoch: bool,
+    /// Empty for all kinds.
+    pub only_kinds: &'a [String],
     pub skipped_kinds: &'a [String],
     pub only_missing: bool,
 }
@@ -47,6 +49,9 @@ impl<'a> StageApply<'a> {
         let mut changes = change::pair_objects(former, read_objects(trees.to)?);
         changes.retain(|change| terms.iter().all(|term| term.matches(&change.new)));
         changes.retain(|change| trees.skipped_kinds.iter().all(|kind| change.new["kind"] != *kind));
+        if !trees.only_kinds.is_empty() {
+            changes.retain(|change| trees.only_kinds.iter().any(|kind| change.new["kind"] == *kind));
+        }
         ensure!(
             !changes.is_empty(),
             "no object of {} matches --selector",

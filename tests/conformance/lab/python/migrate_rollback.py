@@ -10,6 +10,7 @@ from postgres import say, wait
 from regions import PATIENCE, SERVICE
 
 OVERLAY = migrate_faults.OVERLAY
+APPLY = "kubectl --context lab-east apply --server-side --field-manager=hagen --force-conflicts -k"
 OPEN_BY_HAND = "ALTER DATABASE orders ALLOW_CONNECTIONS true; ALTER DATABASE orders RESET default_transaction_read_only"
 
 
@@ -61,7 +62,12 @@ def roll_back_by_hand(me: OnCall) -> None:
 
 
 def record_that_rollback(me: OnCall) -> None:
-    migrating.roll_back(me, "first-rollback", says="no row has changed")
+    me.plan("--migrate postgres.main --rollback", "first-rollback")
+    me.run(says="no row has changed")
+    me.approve("decide.rollback", confirm="main")
+    me.run("--until rollback.open", 0)
+    me.type(f"{APPLY} first/settled/east/kubernetes", 1, "epoch")
+    migrating.finish(me)
     migrating.expect_writes_to_source(me, "7.4 after the rollback of an interrupted migration, the source has every acknowledged write")
     me.type("hagen recover run first --keep-plan", 1, "the plan is stale")
 
@@ -107,7 +113,7 @@ def roll_back_the_finished_migration(me: OnCall) -> None:
     both = source_sql(me, f"SELECT count(*) FROM written WHERE at BETWEEN '{first}' AND '{last}'")
     expect(both == "0", "7.7 the two servers have never both taken writes", both)
 
-    me.type("kubectl --context lab-east apply --server-side --field-manager=hagen --force-conflicts -k migrated/east/kubernetes", 1, "epoch")
+    me.type(f"{APPLY} migrated/east/kubernetes", 1, "epoch")
     migrating.expect_every_write(me, lambda text: f"{source_sql(me, text)} {' '.join(behind)}", "7.8 the migration's output is refused, and moves no client")
 
 
