@@ -112,7 +112,9 @@ def replace_with_the_copy(me):
     me.approve("decide.replace", confirm=CLUSTER)
     me.run("--until restore.stop", 0)
     me.writer.done.set()
-    wait("the user's Pooler has stopped", PATIENCE, lambda: not me.east.uids("pods", f"--selector=cnpg.io/poolerName={POOLER}"))
+    # The operator does not scale the Pooler of a deleted Cluster.
+    if me.east.uids("clusters.postgresql.cnpg.io", f"--field-selector=metadata.name={CLUSTER}"):
+        wait("the user's Pooler has stopped", PATIENCE, lambda: not me.east.uids("pods", f"--selector=cnpg.io/poolerName={POOLER}"))
     me.run(says="WAITS   decide.open")
     me.approve("decide.open")
     me.run(says="WAITS   git.merge")
