@@ -18,8 +18,8 @@ fn write_record(night: &Outage, text: &str) {
 
 fn record_restore(night: &Outage, epoch: u32) {
     let server = json!({"main": {
-        "uid": "7", "archive": "west-g1", "epoch": epoch, "plan": "another", "title": "Restore PostgreSQL main to latest",
-        "operation": "restore", "since": 1, "serving": true
+        "uid": "7", "archive": "west-g1", "epoch": epoch, "plan": "another",
+        "title": "Restore PostgreSQL main to latest", "operation": "restore", "since": 1, "serving": true
     }});
     write_record(night, &server.to_string());
 }

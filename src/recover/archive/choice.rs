@@ -158,7 +158,8 @@ fn check_major_version(
     let range = usable.map(|first| format!(" The backups of version {planned} begin at {}.", first_time(first)));
     Err(format!(
         "the backup for {target} is from PostgreSQL {major}, but the blueprint has version {planned}. To restore it, \
-         plan again with an overlay that sets postgres.{}.version to {major}, and its image if the blueprint names one.{}",
+         plan again with an overlay that sets postgres.{}.version to {major}, and its image if the blueprint names \
+         one.{}",
         request.cluster,
         range.unwrap_or_default()
     ))

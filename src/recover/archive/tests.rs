@@ -141,10 +141,18 @@ fn files_from_backup<'a>(repository: &Repository, path: &'a [WalFile], before: u
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 400, rng_seed: RngSeed::Fixed(83), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 400,
+        rng_seed: RngSeed::Fixed(1),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
-    fn latest_is_accepted_exactly_if_no_file_of_its_history_is_missing(happenings in happenings(), gap: prop::sample::Index) {
+    fn latest_is_accepted_exactly_if_no_file_of_its_history_is_missing(
+        happenings in happenings(),
+        gap: prop::sample::Index,
+    ) {
         let repository = simulate(&happenings);
         let path = repository.paths.last().unwrap();
         prop_assert_eq!(choose(&repository, &BTreeSet::new(), None).unwrap().last_wal, path.last().copied());

@@ -61,7 +61,8 @@ impl Overtaking {
             Self::Server(_) => "Then plan and run the restore again, so that you decide on the database that runs now",
         };
         format!(
-            "this plan is stale, because {}. It must not continue; close it with `hagen recover abort {directory}`. {next}",
+            "this plan is stale, because {}. It must not continue; close it with `hagen recover abort \
+             {directory}`. {next}",
             self.describe()
         )
     }

@@ -290,8 +290,8 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
             describe_closed_plan(&reason, &changed_steps, output);
             if saved.procedure.intent.restore.is_some() {
                 output.note(
-                    "If no other restore has finished since, the services, the backups and GitOps may still be stopped. \
-                     A new restore starts them again.",
+                    "If no other restore has finished since, the services, the backups and GitOps may still be \
+                     stopped. A new restore starts them again.",
                 );
             }
             return Ok(ExitStatus::Ok);

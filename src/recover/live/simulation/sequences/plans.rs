@@ -48,7 +48,9 @@ fn load_blueprint(files: FileVersion) -> Blueprint {
         "kind": "Blueprint",
         "metadata": {"name": "shop", "epoch": files.epoch},
         "regions": {"east": {"role": "primary", "zones": ["east-a", "east-b", "east-c"]}},
-        "services": {"web": {"image": "registry.example.com/web:1.0.0", "port": 8080, "needs": {"postgres.main": {"via": "direct"}}}},
+        "services": {"web": {
+            "image": "registry.example.com/web:1.0.0", "port": 8080, "needs": {"postgres.main": {"via": "direct"}}
+        }},
         "postgres": {"main": cluster},
         "backup": {"store": {"kind": "s3", "bucket": "backups", "region": "ca-central-1"}}
     });
