@@ -380,6 +380,34 @@ fn the_outcome_reaches_only_its_environment() {
 }
 
 #[test]
+fn the_epoch_goes_with_the_overlay_that_has_the_result() {
+    let shell = Shell::with_blueprint(SHOP);
+    shell.write(
+        "o.yaml",
+        &format!("{OVERLAY}postgres:\n  main:\n    version: 18\n{SOURCE}"),
+    );
+    recover(&shell, "dr", &format!("b.yaml o.yaml {MIGRATE}"));
+    shell.run("recover commit dr").exits(0);
+    assert_eq!(shell.read("b.yaml"), SHOP);
+    assert_renders(&shell, "b.yaml o.yaml", "dr/settled");
+
+    shell.run("render b.yaml o.yaml -o out").exits(0);
+    shell.run("render b.yaml -o out").prints("would undo a recovery");
+}
+
+#[test]
+fn one_of_several_systems_does_not_become_the_default() {
+    let shell = Shell::with_blueprint(SHOP);
+    shell.write("staging.yaml", &format!("{OVERLAY}platform: {{namespace: staging}}\n"));
+    recover(&shell, "dr", &format!("b.yaml staging.yaml {RESTORE}"));
+    shell
+        .run("recover commit dr")
+        .exits(0)
+        .prints("which no configuration lists");
+    assert!(!shell.exists(".hagen.yaml"));
+}
+
+#[test]
 fn a_base_that_serves_several_systems_is_not_edited() {
     let shell = Shell::with_blueprint(SHOP);
     shell.write("staging.yaml", &format!("{OVERLAY}platform: {{namespace: staging}}\n"));

@@ -7,6 +7,47 @@ use crate::document::Path;
 
 /// Changes the layers that merge into `current`, so that they merge into `wanted`.
 pub(crate) fn distribute_changes(layers: &mut [Value], current: &Value, wanted: &Value) {
+    let former = layers.to_vec();
+    change_fields(layers, current, wanted);
+
+    let environments = wanted["environments"]
+        .as_object()
+        .into_iter()
+        .flat_map(|all| all.keys());
+    let scopes = environments.map(|name| vec!["environments", name]).chain([Vec::new()]);
+    for scope in scopes {
+        let keys = [&scope[..], &["metadata", "epoch"]].concat();
+        move_epoch_to_last_change(layers, &former, &keys);
+    }
+}
+
+/// Moves a raised epoch into the last layer that has changed. A command that leaves that overlay out then renders the
+/// former epoch, which the output directory and the cluster refuse. In the base, the epoch would vouch for such output.
+fn move_epoch_to_last_change(layers: &mut [Value], former: &[Value], keys: &[&str]) {
+    let path = keys.iter().fold(Path::root(), |path, key| path.key(key));
+    let has_raised = |index: &usize| field(&layers[*index], &path) != field(&former[*index], &path);
+    let holder = (0..layers.len()).rfind(has_raised);
+    let last_changed = (0..layers.len()).rfind(|index| layers[*index] != former[*index]);
+    let Some((holder, last_changed)) = holder.zip(last_changed).filter(|(holder, last)| holder < last) else {
+        return;
+    };
+    let Some(epoch) = field(&layers[holder], &path).cloned() else {
+        return;
+    };
+
+    match field(&former[holder], &path) {
+        Some(earlier) => {
+            set_field(&mut layers[holder], &path, earlier);
+        }
+        None => remove_field(&mut layers[holder], &path),
+    }
+    // Indexing creates the maps that the overlay lacks.
+    *keys
+        .iter()
+        .fold(&mut layers[last_changed], |value, key| &mut value[*key]) = epoch;
+}
+
+fn change_fields(layers: &mut [Value], current: &Value, wanted: &Value) {
     for path in changed_paths(current, wanted) {
         match (field(current, &path), field(wanted, &path)) {
             // An overlay's `null` goes too, because it is an error to delete what does not exist.

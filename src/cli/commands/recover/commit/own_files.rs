@@ -11,6 +11,7 @@ use crate::cli::{Failure, config_name, inputs, paths};
 use crate::document::rewrite::read_value;
 use crate::document::{Source, text};
 use crate::recover::commit::fields::changed_paths;
+use crate::recover::commit::layers::selects_deployment;
 use crate::recover::commit::outcome::PlannedFields;
 
 pub(super) const NAME_FILES: &str = "name your blueprint and its overlays: hagen recover commit DIR FILE…";
@@ -64,11 +65,13 @@ impl OwnFiles {
         };
         require_regular_files(&paths)?;
 
-        Ok(Self {
-            texts: inputs::read(&paths)?,
-            listing: choose_listing(&paths, configs, flags, stored.root),
-            paths,
-        })
+        let texts = inputs::read(&paths)?;
+        let listing = match choose_listing(&paths, configs, flags, stored.root) {
+            // A new configuration would make this one of several systems the default of all commands.
+            FileListing::Free(_) if selects_other_deployment(&texts) => FileListing::CommandLine,
+            listing => listing,
+        };
+        Ok(Self { paths, texts, listing })
     }
 
     /// The file of the base blueprint.
@@ -114,6 +117,18 @@ pub(super) fn readable_text(decoded: &Decoded) -> String {
 pub(super) fn base_index(texts: &[Decoded]) -> Option<usize> {
     let is_base = |text: &Decoded| read_value(&text.input.text).is_some_and(|fields| fields["kind"] == "Blueprint");
     texts.iter().position(is_base)
+}
+
+/// Whether one of these overlays makes another system of the base, such as a staging system.
+fn selects_other_deployment(texts: &[Decoded]) -> bool {
+    let read = |text: &Decoded| read_value(&text.input.text);
+    let Some(base) = base_index(texts).and_then(|index| read(&texts[index])) else {
+        return false;
+    };
+    texts
+        .iter()
+        .filter_map(read)
+        .any(|fields| selects_deployment(&base, &fields))
 }
 
 pub(super) fn lists_file(listed: &[PathBuf], file: &Path) -> bool {
