@@ -492,3 +492,11 @@ fn scan_text<'a>(name: &'a str, text: &'a str) -> HostScanner<'a> {
     }
     scanner
 }
+
+/// Operators and charts add these endings to the Services of a datastore's replicas.
+pub(crate) const READER_ENDINGS: [&str; 4] = ["-r", "-ro", "-read", "-replicas"];
+
+pub(crate) fn is_reader_host(host: &str) -> bool {
+    let service = host.split('.').next().unwrap_or_default();
+    READER_ENDINGS.iter().any(|ending| service.ends_with(ending))
+}

@@ -114,6 +114,18 @@ fn a_bitnami_image_gets_variables_instead_of_its_files() {
 }
 
 #[test]
+fn a_script_that_reads_the_file_keeps_it_in_a_bitnami_image_too() {
+    let script =
+        "bitnami/superset:5\n          command: [bash, -c, 'export DB_PASSWORD=$(< $DB_PASSWORD_FILE); serve']";
+    let shell = propose(&ORDERS.replace("example.com/web:1", script), "");
+    check(&shell).prints("`DB_PASSWORD_FILE` of `web` names a file with its password");
+    assert_eq!(
+        rendered_variable(&shell, "containers", "DB_PASSWORD_FILE")["value"],
+        "/run/login/password"
+    );
+}
+
+#[test]
 fn an_init_container_gets_a_variable_instead_of_the_file_with_its_host() {
     let init = "      initContainers:
         - name: schema

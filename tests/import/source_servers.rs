@@ -26,8 +26,9 @@ fn no_client_gets_a_service_that_also_leads_to_standbys() {
         with_host(host).prints(SHARED);
     }
     for host in ["orders-1.orders-hl", "orders-primary"] {
-        with_host(host).lacks(SHARED);
+        with_host(host).lacks("to standbys");
     }
+    with_host("orders-read").prints("seems to lead to standbys");
 }
 
 #[test]

@@ -11,8 +11,8 @@ use super::variables::{KeyInSecret, ReadValue};
 use crate::blueprint::cloudnative::PORT;
 use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::names::SQL_ROLES;
-use crate::import::needs::is_reader_host;
 use crate::import::rest::{JsonFields, insert_nonempty};
+use crate::knowledge::hosts::is_reader_host;
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::tree::ObjectTree;
 

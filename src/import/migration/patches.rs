@@ -114,7 +114,7 @@ impl ClientPatch {
         value: Value,
     ) {
         // A wrong guess would reach the running clients with the first apply.
-        if !container.reads_both_forms {
+        if !container.does_without_file(file) {
             let mut note = format!(
                 "The container {} reads the file in `{file}`, which the cutover does not change. If it also reads a \
                  variable such as `{name}`, set that variable to `{{from: {}, text: \"{}\"}}`, and `{file}` to \"\".",

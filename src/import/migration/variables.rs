@@ -71,7 +71,7 @@ pub(super) struct ContainerInputs {
     /// that shorter name, because a program prefers the file.
     pub file_variables: BTreeMap<String, String>,
     /// Whether its image is known to read `NAME` once `NAME_FILE` is empty.
-    pub reads_both_forms: bool,
+    reads_both_forms: bool,
     /// The Secrets in `envFrom` that the sources lack.
     pub unread_secrets: Vec<String>,
     /// Whether the sources lack any object of `envFrom`.
@@ -221,6 +221,12 @@ fn read_file<'a>(
 }
 
 impl ContainerInputs {
+    /// Whether the container still works if this `_FILE` variable is empty. A chart's own script may read the file
+    /// without asking, whatever its image would do.
+    pub(super) fn does_without_file(&self, variable: &str) -> bool {
+        self.reads_both_forms && !self.texts.iter().any(|(_, text)| text.contains(variable))
+    }
+
     /// The variable `NAME`, or the content of the file that `NAME_FILE` names.
     pub(super) fn variable_or_file(&self, name: &str) -> Option<ReadValue> {
         let value = self.variables.get(name)?;

@@ -1,8 +1,8 @@
 //! Gives all hosts of one datastore that the sources do not define the same identity.
 
-/// Operators and charts add these endings to the Services of a datastore's replicas.
-const READER_ENDINGS: [&str; 4] = ["-r", "-ro", "-read", "-replicas"];
-/// The endings of its other Services.
+use crate::knowledge::hosts::READER_ENDINGS;
+
+/// The endings of a datastore's Services, other than those of its replicas.
 const WRITER_ENDINGS: [&str; 5] = ["-rw", "-primary", "-master", "-headless", "-hl"];
 
 /// Whether `pod` is called like a pod of the StatefulSet behind `service`: `kafka-0` and `kafka-headless`.
@@ -16,11 +16,6 @@ fn without_role(service: &str) -> &str {
     endings
         .find_map(|ending| service.strip_suffix(ending))
         .unwrap_or(service)
-}
-
-pub(in crate::import) fn is_reader_host(host: &str) -> bool {
-    let service = host.split('.').next().unwrap_or_default();
-    READER_ENDINGS.iter().any(|ending| service.ends_with(ending))
 }
 
 /// The form of a host that means the same in every namespace.

@@ -15,7 +15,7 @@ use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, Service, 
 use crate::document::Path;
 use crate::knowledge::database_names::database_names;
 use crate::knowledge::engines::lists_word;
-use crate::knowledge::hosts::HostMention;
+use crate::knowledge::hosts::{HostMention, is_reader_host};
 use crate::knowledge::keys::{
     EngineHint, has_word, mentions_credential, mentions_store, names_store_address, qualifying_words,
 };
@@ -53,12 +53,13 @@ pub(crate) enum CutoverCause {
     },
 }
 
-/// A `migrateFrom.host` that is a Service of several pods, of which only one takes writes.
+/// A `migrateFrom.host` that is a Service with standbys behind it.
 pub(crate) struct SharedHost {
     /// The name of the new cluster.
     pub cluster: String,
     pub service: String,
-    pub pods: u32,
+    /// How many pods it selects, of which only one takes writes. `None` if its name says that it is for replicas.
+    pub pods: Option<u32>,
 }
 
 impl CutoverGap<'_> {
@@ -245,9 +246,17 @@ impl<'a, 'o> MigrationWiring<'a, 'o> {
 
     /// The clients get `migrateFrom.host` with the first apply, before any step of the migration has inspected it.
     pub(super) fn find_shared_host(&self) -> Option<SharedHost> {
+        let service = self.source.local_service(&self.blueprint.namespace)?;
+        if is_reader_host(self.source.host.as_str()) {
+            return Some(SharedHost {
+                cluster: self.cluster.name.clone(),
+                service,
+                pods: None,
+            });
+        }
+
         let workload = self.blueprint.locate_source(self.source).service?;
         let adopted = workload.spec.adopted.as_ref()?;
-        let service = self.source.local_service(&self.blueprint.namespace)?;
         // `POD.SERVICE` leads to one pod.
         let is_whole = self
             .source
@@ -274,7 +283,7 @@ impl<'a, 'o> MigrationWiring<'a, 'o> {
         (is_whole && pods > 1 && (selects_all || is_headless)).then(|| SharedHost {
             cluster: self.cluster.name.clone(),
             service,
-            pods,
+            pods: Some(pods),
         })
     }
 

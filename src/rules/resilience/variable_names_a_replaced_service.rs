@@ -86,9 +86,16 @@ fn find_stale_addresses(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 fn shared_host_finding(shared: &SharedHost) -> Diagnostic {
     let SharedHost { cluster, service, pods } = shared;
     let at = path!["postgres", cluster, "migrateFrom", "host"];
-    let title = format!("the Service `{service}` in `postgres.{cluster}.migrateFrom` also leads to standbys");
+    let (fault, label) = match pods {
+        Some(pods) => ("also leads to standbys", format!("selects all {pods} pods")),
+        None => (
+            "seems to lead to standbys",
+            "charts and operators give this name to the replicas".to_owned(),
+        ),
+    };
+    let title = format!("the Service `{service}` in `postgres.{cluster}.migrateFrom` {fault}");
     RULE.finding(Place::Value(at), title)
-        .label(format!("selects all {pods} pods"))
+        .label(label)
         .because("the clients get this host with the next apply, and their writes fail whenever they reach a standby")
         .fix("set `host` to the primary's pod, as POD.HEADLESS-SERVICE, or to a Service that selects only the primary")
 }
