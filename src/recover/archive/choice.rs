@@ -177,8 +177,8 @@ pub(crate) fn check_complete(listing: &ArchiveListing, archive: &str) -> Result<
 
     // A restore may have left the timeline of the newest backup before that backup. An earlier backup then leads on.
     let current_backups = listing.backups.iter().filter(|backup| backup.archive == archive);
-    let starts = current_backups.filter_map(|backup| backup.wal).chain([begin]);
-    let first = starts.filter(|file| history.contains(*file)).last().unwrap_or(begin);
+    let mut starts = current_backups.filter_map(|backup| backup.wal).chain([begin]);
+    let first = starts.rfind(|file| history.contains(*file)).unwrap_or(begin);
 
     let replayed = history.replayed_from(first.position);
     if replayed.last() == Some(&newest) {
