@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+#[cfg(feature = "live")]
+use sha2::{Digest, Sha256};
 
 use crate::plan::address::markdown_word;
 
@@ -198,7 +200,8 @@ impl StepCheck {
             self.other.as_ref().map(CommandCall::shell_line),
             self.expect
         ]);
-        format!("check/{}", &crate::write::digest(identity.to_string().as_bytes())[..12])
+        let digest = Sha256::digest(identity.to_string());
+        format!("check/{}", data_encoding::HEXLOWER.encode(&digest[..6]))
     }
 
     pub(crate) fn compared_with(self, other: CommandCall) -> Self {

@@ -52,7 +52,8 @@ impl ApprovalItem {
     }
 }
 
-#[cfg(all(test, feature = "live"))]
+#[cfg(feature = "live")]
+#[cfg(test)]
 mod tests {
     use super::ApprovalItem;
     use crate::procedure::call::{CommandCall, Expect};

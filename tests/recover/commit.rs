@@ -176,10 +176,14 @@ fn a_field_is_removed_from_every_way_of_writing_it() {
         ),
     ] {
         let shell = Shell::with_blueprint(SHOP);
-        shell.write("a.yaml", &format!("{OVERLAY}{}", before.replace("FROM", FROM)));
+        let before = before.replace("FROM", FROM);
+        shell.write("a.yaml", &format!("{OVERLAY}metadata: {{epoch: 0}}\n{before}"));
         recover(&shell, "dr", &format!("b.yaml a.yaml {MIGRATE}"));
         shell.run("recover commit dr").exits(0);
-        assert_eq!(shell.read("a.yaml"), format!("{OVERLAY}{after}"));
+        assert_eq!(
+            shell.read("a.yaml"),
+            format!("{OVERLAY}metadata: {{epoch: 1}}\n{after}")
+        );
         assert_renders(&shell, "b.yaml a.yaml", "dr/settled");
     }
 }

@@ -11,6 +11,7 @@ use super::operator::{OperatorBehavior, SimulatedOperator, has_taken_over};
 use super::oracle::{Oracle, RecoveryGoal};
 use super::random::SeededRandom;
 use super::world::{HOME, Route, World, WorldEvent};
+use crate::blueprint::Blueprint;
 use crate::blueprint::load::{self, Input};
 use crate::loading;
 use crate::plan::Plan;
@@ -87,6 +88,16 @@ fn blueprint_text(regions: &[&str], databases: &[&str], uses_cnpg: bool, decisio
     format!("{blueprint:#}")
 }
 
+pub(super) fn parse_blueprint(text: String) -> Blueprint {
+    let files = load::parse(vec![Input {
+        name: "shop.yaml".to_owned(),
+        text,
+        directory: None,
+    }]);
+    let loaded = loading::load_all(&files, 0, None).remove(0);
+    loaded.blueprint.unwrap_or_else(|| panic!("{:?}", loaded.problems))
+}
+
 fn plan_system(number: usize) -> Plans {
     let bit = |at: usize| (number >> at) & 1;
     let regions = &REGIONS[..2 + bit(0)];
@@ -96,18 +107,8 @@ fn plan_system(number: usize) -> Plans {
         bit(2) == 1,
         ["automatic", "5m"][bit(3)],
     );
-    let files = load::parse(vec![Input {
-        name: "shop.yaml".to_owned(),
-        text,
-        directory: None,
-    }]);
-    let loaded = loading::load_all(&files, 0, None).remove(0);
-    let plan = Plan::new(
-        loaded
-            .blueprint
-            .as_ref()
-            .unwrap_or_else(|| panic!("{:?}", loaded.problems)),
-    );
+    let blueprint = parse_blueprint(text);
+    let plan = Plan::new(&blueprint);
     let save = |goal: RecoveryGoal| {
         let name = |region: usize| regions[region].to_owned();
         let intent = Intent {

@@ -7,14 +7,13 @@ use serde_json::json;
 
 use super::system::FileVersion;
 use crate::blueprint::Blueprint;
-use crate::blueprint::load::{self, Input};
 use crate::env::clock::format_timestamp;
-use crate::loading;
 use crate::plan::Plan;
 use crate::procedure::call::StepCheck;
 use crate::procedure::intent::{Intent, RestoreMoment, RestoreTarget, RollbackTarget};
 use crate::procedure::step_id::StepKind;
 use crate::procedure::{Inputs, Procedure};
+use crate::recover::live::simulation::tests::parse_blueprint;
 use crate::recover::saved::{FORMAT, SavedPlan};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,13 +53,7 @@ fn load_blueprint(files: FileVersion) -> Blueprint {
         "postgres": {"main": cluster},
         "backup": {"store": {"kind": "s3", "bucket": "backups", "region": "ca-central-1"}}
     });
-    let inputs = load::parse(vec![Input {
-        name: "shop.yaml".to_owned(),
-        text: format!("{blueprint:#}"),
-        directory: None,
-    }]);
-    let loaded = loading::load_all(&inputs, 0, None).remove(0);
-    loaded.blueprint.unwrap_or_else(|| panic!("{:?}", loaded.problems))
+    parse_blueprint(format!("{blueprint:#}"))
 }
 
 fn derive_procedure(files: FileVersion, operation: Operation) -> Procedure {
@@ -127,7 +120,9 @@ impl SimulatedPlan {
         };
 
         let mut procedure = cached_procedure(before, operation);
-        if let (Operation::Restore(Some(seconds)), Some(target)) = (operation, &mut procedure.intent.restore) {
+        if let Operation::Restore(Some(seconds)) = operation
+            && let Some(target) = &mut procedure.intent.restore
+        {
             let text = format!("{}Z", format_timestamp(seconds * 1000));
             target.at = Some(RestoreMoment { text, seconds });
         }
