@@ -14,6 +14,7 @@ use serde_json::Value;
 use super::account::{AccountTargets, DestinationExtensions};
 use super::cluster_spec::KeptGroup;
 use super::probes::IndependentLiveness;
+use super::redis_layout::{RedisExtensions, ShardEntries};
 use super::unknown_settings::UnknownSettings;
 use super::unwritten_health_paths::UnwrittenHealthPaths;
 use super::{raw, schema_form};
@@ -53,6 +54,7 @@ const ADDED_FIELDS: &[&[&str]] = &[
     &["postgres", "*", "migrateFrom"],
     &["postgres", "*", "backup", "path"],
     &["postgres", "*", "backup", "serverNames"],
+    &["redis", "*", "layout"],
     &["stores"],
 ];
 
@@ -84,6 +86,7 @@ pub(crate) struct Extensions {
     pub(crate) policy: super::accepted_risks::PolicyExtensions,
     pub(crate) services: std::collections::BTreeMap<raw::Name, ServiceExtensions>,
     pub(crate) postgres: std::collections::BTreeMap<raw::Name, super::fence::PostgresExtensions>,
+    pub(crate) redis: std::collections::BTreeMap<raw::Name, RedisExtensions>,
     /// The datastores that hagen assesses but does not render, by name. A service lists them in `needs` as
     /// `stores.NAME`.
     #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
@@ -161,6 +164,12 @@ impl Extensions {
 
     pub(crate) fn cnpg_block(&self, cluster: &str) -> Option<&super::cluster_spec::CnpgBlock> {
         self.postgres.get(cluster)?.kubernetes.as_ref()
+    }
+
+    /// The shards that `layout` lists for a Redis in a region.
+    pub(crate) fn redis_layout(&self, name: &str, region: &str) -> &[ShardEntries] {
+        let layout = self.redis.get(name).and_then(|own| own.layout.get(region));
+        layout.map_or(&[], Vec::as_slice)
     }
 
     /// The field `fence` as written.

@@ -43,6 +43,7 @@ pub(crate) mod probes;
 pub(crate) mod programs;
 pub mod raw;
 pub(crate) mod redis_failover;
+pub(crate) mod redis_layout;
 pub(crate) mod region_names;
 pub(crate) mod residency;
 pub mod resolve;

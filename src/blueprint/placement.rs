@@ -2,10 +2,13 @@
 //!
 //! The loss of one zone must leave a majority of the primaries and a copy of every shard (X-RD-5). Primaries are placed
 //! round-robin; a shard's replicas go to the zones after its primary's, so that each zone's failover load spreads
-//! evenly.
+//! evenly. That default depends on the counts and on the order of the zones, so the field `layout` can state the nodes
+//! that exist already.
 
-use super::raw;
-use super::{Redis, Region, names};
+mod stated;
+
+use super::redis_layout::ShardEntries;
+use super::{Blueprint, Redis, Region, names, raw};
 
 /// All hash slots of a Redis Cluster (F-RD-10).
 pub const SLOTS: u32 = 16_384;
@@ -147,8 +150,12 @@ pub struct Sentinel {
 
 /// The sentinels of a store in a region: on hosts of their own where those are named, else beside every node; on
 /// Kubernetes always so, for a sentinel must remember who the primary is, and its node has a volume and is bound to a
-/// zone.
+/// zone. This is the default, without the field `layout`.
 pub fn sentinels(redis: &Redis, region: &Region) -> Vec<Sentinel> {
+    place_sentinels(redis, region, &[])
+}
+
+fn place_sentinels(redis: &Redis, region: &Region, layout: &[ShardEntries]) -> Vec<Sentinel> {
     let spec = &redis.spec;
     if !spec.is_sentinel() {
         return Vec::new();
@@ -167,7 +174,7 @@ pub fn sentinels(redis: &Redis, region: &Region) -> Vec<Sentinel> {
             data: node.data,
             config: node.config,
         };
-        return place(redis, region).into_iter().map(beside).collect();
+        return redis.placement(region).nodes(layout).into_iter().map(beside).collect();
     };
     let of_host = |(name, host): (&raw::Name, &raw::RedisHost)| {
         let directories = host.directories.as_ref().unwrap_or(&spec.directories);
@@ -187,60 +194,113 @@ pub fn sentinels(redis: &Redis, region: &Region) -> Vec<Sentinel> {
         .collect()
 }
 
-/// The nodes of a Redis cluster in a region, in the order of their index.
+/// The nodes of a Redis cluster in a region, in the order of their index. This is the default, without the field
+/// `layout`.
 pub fn place(redis: &Redis, region: &Region) -> Vec<Node> {
-    let zones = &region.spec.zones;
-    let spec = &redis.spec;
-    let wanted = (0..=spec.replicas_per_shard).flat_map(|rank| (0..spec.shards()).map(move |shard| (shard, rank)));
-    if redis.on_kubernetes() {
-        return wanted
-            .enumerate()
-            .map(|(index, (shard, rank))| Node {
-                index,
-                name: names::redis_node(&redis.name, index),
-                zone: zones[preferred_zone(zones.len(), shard, rank)].clone(),
-                shard,
-                rank,
-                address: None,
-                ports: spec.ports,
-                data: "/data".to_owned(),
-                config: "/etc/redis".to_owned(),
-            })
-            .collect();
+    redis.placement(region).default_nodes()
+}
+
+/// Places the nodes of one Redis in one region.
+pub(crate) struct RedisPlacement<'a> {
+    pub name: &'a str,
+    pub spec: &'a raw::Redis,
+    pub zones: &'a [String],
+}
+
+/// The fields of a [`Node`] that follow from the counts alone.
+#[derive(Clone, Copy)]
+struct NodePosition {
+    index: usize,
+    shard: u32,
+    rank: u32,
+}
+
+impl RedisPlacement<'_> {
+    pub(crate) fn nodes(&self, layout: &[ShardEntries]) -> Vec<Node> {
+        if self.can_use(layout) {
+            self.nodes_around(layout)
+        } else {
+            self.default_nodes()
+        }
     }
-    let mut free: Vec<(&raw::Name, &raw::RedisHost)> = spec
-        .hosts
-        .iter()
-        .filter(|(_, host)| zones.contains(&host.zone))
-        .collect();
-    let mut nodes: Vec<Node> = Vec::new();
-    for (index, (shard, rank)) in wanted.enumerate() {
-        let preferred = &zones[preferred_zone(zones.len(), shard, rank)];
-        let Some(choice) = choose_host(&free, &nodes, preferred, (shard, rank)) else {
-            break;
-        };
-        let (name, host) = free.remove(choice);
-        let directories = host.directories.as_ref().unwrap_or(&spec.directories);
-        nodes.push(Node {
-            index,
-            name: name.to_string(),
+
+    /// A layout without any node in these zones describes another deployment, such as the base of an environment.
+    pub(crate) fn can_use(&self, layout: &[ShardEntries]) -> bool {
+        layout.iter().flatten().any(|entry| entry.fits(self.spec, self.zones))
+    }
+
+    /// Deployed systems depend on this result, so it must never change.
+    fn default_nodes(&self) -> Vec<Node> {
+        let zone = |at: NodePosition| &self.zones[preferred_zone(self.zones.len(), at.shard, at.rank)];
+        if self.spec.platform == raw::StorePlatform::Kubernetes {
+            return self
+                .positions()
+                .map(|at| self.pod_node(at, at.index, zone(at)))
+                .collect();
+        }
+
+        let mut free = self.hosts();
+        let mut nodes: Vec<Node> = Vec::new();
+        for position in self.positions() {
+            let Some(choice) = choose_host(&free, &nodes, zone(position), (position.shard, position.rank)) else {
+                break;
+            };
+            let (name, host) = free.remove(choice);
+            nodes.push(self.host_node(position, name.as_str(), host));
+        }
+        separate_replicas(&mut nodes, 0);
+        nodes
+    }
+
+    /// All primaries, then the first replica of each shard, and so on.
+    fn positions(&self) -> impl Iterator<Item = NodePosition> {
+        let shards = self.spec.shards();
+        (0..shards * (1 + self.spec.replicas_per_shard)).map(move |index| NodePosition {
+            index: index as usize,
+            shard: index % shards,
+            rank: index / shards,
+        })
+    }
+
+    fn hosts(&self) -> Vec<(&raw::Name, &raw::RedisHost)> {
+        let hosts = self.spec.hosts.iter();
+        hosts.filter(|(_, host)| self.zones.contains(&host.zone)).collect()
+    }
+
+    fn pod_node(&self, position: NodePosition, number: usize, zone: &str) -> Node {
+        Node {
+            index: position.index,
+            name: names::redis_node(self.name, number),
+            zone: zone.to_owned(),
+            shard: position.shard,
+            rank: position.rank,
+            address: None,
+            ports: self.spec.ports,
+            data: "/data".to_owned(),
+            config: "/etc/redis".to_owned(),
+        }
+    }
+
+    fn host_node(&self, position: NodePosition, name: &str, host: &raw::RedisHost) -> Node {
+        let directories = host.directories.as_ref().unwrap_or(&self.spec.directories);
+        Node {
+            index: position.index,
+            name: name.to_owned(),
             zone: host.zone.clone(),
-            shard,
-            rank,
+            shard: position.shard,
+            rank: position.rank,
             address: Some(host.address.canonical()),
-            ports: host.ports.unwrap_or(spec.ports),
+            ports: host.ports.unwrap_or(self.spec.ports),
             data: directories.data.to_string(),
             config: directories.config.to_string(),
-        });
+        }
     }
-    separate_replicas(&mut nodes);
-    nodes
 }
 
 /// The zone of rank `rank` of shard `shard`: so many zones behind its primary's, its primary's own only when all others
 /// have one. Shards that share a zone for their primary start at different offsets, so that two primaries of one zone
 /// do not both fail over into the same other zone.
-pub(super) fn preferred_zone(zones: usize, shard: u32, rank: u32) -> usize {
+fn preferred_zone(zones: usize, shard: u32, rank: u32) -> usize {
     let count = u32::try_from(zones).unwrap_or(u32::MAX).max(1);
     let others = count - 1;
     let turn = rank.saturating_sub(1) % count;
@@ -274,7 +334,8 @@ fn choose_host(
 
 /// Swaps replicas until no exchange takes two nodes of one shard out of one zone. With one replica for each shard that
 /// always succeeds where it is possible at all: where no zone holds more hosts than there are shards.
-fn separate_replicas(nodes: &mut [Node]) {
+/// The first `fixed` nodes stay where they are.
+fn separate_replicas(nodes: &mut [Node], fixed: usize) {
     let together = |nodes: &[Node], shard: u32| {
         let members: Vec<&Node> = nodes.iter().filter(|n| n.shard == shard).collect();
         let pairs = members
@@ -289,7 +350,7 @@ fn separate_replicas(nodes: &mut [Node]) {
                 .count()
     };
     loop {
-        let bad: Vec<usize> = (0..nodes.len())
+        let bad: Vec<usize> = (fixed..nodes.len())
             .filter(|at| {
                 let node = &nodes[*at];
                 node.rank > 0
@@ -300,7 +361,7 @@ fn separate_replicas(nodes: &mut [Node]) {
             .collect();
         let mut improved = false;
         for current in bad {
-            for other in 0..nodes.len() {
+            for other in fixed..nodes.len() {
                 let a = nodes[current].shard;
                 let b = nodes[other].shard;
                 if nodes[other].rank == 0 || a == b || nodes[current].zone == nodes[other].zone {
@@ -332,13 +393,47 @@ fn swap_hosts(nodes: &mut [Node], current: usize, other: usize) {
     (nodes[other].index, nodes[other].shard, nodes[other].rank) = first;
 }
 
+impl Blueprint {
+    /// The nodes of a Redis in a region, in the order of their index.
+    pub(crate) fn redis_nodes(&self, redis: &Redis, region: &Region) -> Vec<Node> {
+        let layout = self.extensions().redis_layout(&redis.name, &region.name);
+        redis.placement(region).nodes(layout)
+    }
+
+    /// The sentinels of a Redis in a region; none in cluster mode.
+    pub(crate) fn redis_sentinels(&self, redis: &Redis, region: &Region) -> Vec<Sentinel> {
+        place_sentinels(redis, region, self.extensions().redis_layout(&redis.name, &region.name))
+    }
+
+    /// Whether the field `layout` decides where the nodes are.
+    pub(crate) fn has_redis_layout(&self, redis: &Redis, region: &Region) -> bool {
+        let layout = self.extensions().redis_layout(&redis.name, &region.name);
+        redis.placement(region).can_use(layout)
+    }
+}
+
 impl Redis {
-    /// The nodes in a region, placed to survive a zone loss if the zones allow it (X-RD-5).
+    pub(crate) fn placement<'a>(&'a self, region: &'a Region) -> RedisPlacement<'a> {
+        RedisPlacement {
+            name: &self.name,
+            spec: &self.spec,
+            zones: &region.spec.zones,
+        }
+    }
+
+    /// The number in the name of one of its StatefulSets.
+    pub(crate) fn node_number(&self, name: &str) -> Option<usize> {
+        let number = name.rsplit_once('-')?.1.parse().ok()?;
+        (self.on_kubernetes() && names::redis_node(&self.name, number) == name).then_some(number)
+    }
+
+    /// The nodes in a region, placed to survive a zone loss if the zones allow it (X-RD-5). This is the default,
+    /// without the field `layout`; the rendered `roles.json` has the nodes that follow from that field.
     pub fn nodes(&self, region: &Region) -> Vec<Node> {
         place(self, region)
     }
 
-    /// The sentinels in a region; none in cluster mode.
+    /// The sentinels in a region, without the field `layout`; none in cluster mode.
     pub fn sentinels(&self, region: &Region) -> Vec<Sentinel> {
         sentinels(self, region)
     }

@@ -44,6 +44,7 @@ mod own_steps;
 mod pools;
 mod reach;
 mod redis;
+mod redis_layout;
 mod refused;
 mod regions;
 mod registries;
@@ -237,6 +238,7 @@ pub(crate) fn resolve_extended(
     resolver.check_follows(&postgres, &services);
     resolver.check_migrations(&postgres, &namespace);
     let redis = resolver.resolve_redis();
+    resolver.check_redis_layouts(&redis, environment.as_deref());
     let store_by_service = resolver.resolve_declared_stores();
     resolver.check_destinations();
     resolver.check_storage();

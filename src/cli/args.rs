@@ -298,6 +298,10 @@ pub struct Render {
     /// Overwrite files that were edited by hand, and output that has a higher epoch than the blueprint.
     #[arg(long)]
     pub force: bool,
+    /// Write the output even if Redis nodes get another shard, zone or name, which separates deployed nodes from their
+    /// data, or if the etcd of a Patroni cluster gets another number of pods.
+    #[arg(long, conflicts_with_all = ["stdout", "check"])]
+    pub move_nodes: bool,
     /// Selects the parts to render and the templates.
     #[command(flatten)]
     pub rendering: Rendering,

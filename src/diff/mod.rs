@@ -4,8 +4,12 @@
 
 mod change;
 mod content;
+pub(crate) mod datastores;
+pub(crate) mod etcd_members;
 mod external_labels;
 mod files;
+mod finishing;
+mod gaps;
 pub(crate) mod handwritten;
 mod kubernetes;
 mod lasting;
@@ -14,15 +18,18 @@ mod mask;
 mod mask_handwritten;
 mod mask_scope;
 mod mask_secrecy;
+pub(crate) mod moves;
 mod path;
 mod patroni;
 mod prometheus;
 mod reach;
 pub(crate) mod ready;
 mod redis;
+mod redis_departures;
 pub(crate) mod regression;
 mod renames;
 mod route53;
+mod sentinel;
 mod standby_limits;
 mod terraform;
 mod terraform_state;
@@ -31,6 +38,7 @@ mod unrated;
 
 use std::collections::BTreeSet;
 
+use self::datastores::InspectedDatastores;
 use crate::blueprint::Blueprint;
 use crate::document::Path;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet, Family, Selection};
@@ -45,6 +53,7 @@ pub(crate) use kubernetes::{CLIENT_SIDE, GITOPS};
 pub(crate) use kubernetes::{parse_objects, scalars_equal};
 pub use mask::Masks;
 pub use path::Step;
+pub(crate) use reach::reach_outside_pods;
 pub use reach::{Reach, is_rendered, reach};
 pub use times::TimeChange;
 
@@ -98,6 +107,37 @@ impl Comparison {
 
     pub(crate) fn is_all_new(&self) -> bool {
         self.same == 0 && !self.differences.is_empty() && self.differences.iter().all(|d| d.what == ChangeKind::Missing)
+    }
+
+    /// The comparison of one running thing that a rendered file configures.
+    fn of_subject(artifact: &Artifact, subject: String, changes: Vec<Change>) -> Self {
+        if changes.is_empty() {
+            return Self {
+                same: 1,
+                ..Self::default()
+            };
+        }
+        let difference = Difference {
+            region: artifact.region.clone(),
+            artifact: artifact.path.clone(),
+            subject,
+            what: ChangeKind::Changed,
+            changes,
+            origin: origin_field(artifact),
+            moved_from: None,
+            hunks: Vec::new(),
+        };
+        Self {
+            differences: vec![difference],
+            ..Self::default()
+        }
+    }
+
+    fn add_result(&mut self, compared: Result<Self, String>) {
+        match compared {
+            Ok(compared) => self.add(compared),
+            Err(why) => self.refused.push(why),
+        }
     }
 
     fn add(&mut self, other: Self) {
@@ -174,6 +214,7 @@ pub fn compare_as(
     let sources = DiffSources {
         state,
         terraform: &[],
+        datastores: InspectedDatastores::default(),
         previous,
     };
     compare_all(blueprint, set, selection, sources, (options, manager), Masks::default())
@@ -183,6 +224,7 @@ pub fn compare_as(
 pub(crate) struct DiffSources<'a> {
     pub state: &'a State,
     pub terraform: &'a [TerraformSource],
+    pub datastores: InspectedDatastores,
     pub previous: Option<&'a crate::state::Tree>,
 }
 
@@ -194,22 +236,24 @@ pub(crate) fn compare_all(
     DiffSources {
         state,
         terraform,
+        datastores,
         previous,
     }: DiffSources<'_>,
     (options, manager): (Options, &str),
     mut masks: Masks,
 ) -> Comparison {
-    let mut all = Comparison::default();
-    let mut take = |compared: Result<Comparison, String>| match compared {
-        Ok(compared) => all.add(compared),
-        Err(why) => all.refused.push(why),
-    };
+    let mut all = datastores.comparison;
+    let mut take = |compared: Result<Comparison, String>| all.add_result(compared);
+    let mut layouts = Vec::new();
     for deployed in &state.deployed {
         take(match deployed {
             Deployed::Tree(tree) => files::compare_tree(blueprint, set, selection, tree),
             Deployed::Patroni(live) => patroni::compare_config(set, live),
             Deployed::Redis(live) => redis::compare_node(set, live),
-            Deployed::Layout(live) => layout::compare_layout(set, live),
+            Deployed::Layout(live) => {
+                layouts.push(live);
+                continue;
+            }
             // These are looked at together: a cluster may have several dumps, a Prometheus several files, and records
             // name checks.
             Deployed::Kubernetes(_) | Deployed::Records(..) | Deployed::HealthChecks(..) | Deployed::Rules(_) => {
@@ -217,6 +261,7 @@ pub(crate) fn compare_all(
             }
         });
     }
+    take(Ok(layout::compare_layouts(set, &layouts, &datastores.open_slots)));
     let kubernetes::ByRegion { dumps, refused, notes } =
         kubernetes::by_region(blueprint, state.deployed.iter().filter_map(Deployed::dump));
     refused.into_iter().for_each(|why| take(Err(why)));
@@ -266,8 +311,16 @@ pub(crate) fn compare_all(
     );
     let is_added = |deployed: &Deployed| matches!(deployed, Deployed::Tree(tree) if tree.written == Written::Later);
     all.is_first = state.deployed.iter().all(is_added) && terraform.iter().all(TerraformSource::is_plan);
-    let unseen = uncompared_note(set, state, &regions, has_dns, !terraform.is_empty());
+    let unseen = uncompared_note(
+        set,
+        state,
+        &regions,
+        has_dns,
+        !terraform.is_empty(),
+        &datastores.covered,
+    );
     all.unknown.extend(unseen);
+    all.add_omitted_datastores(blueprint, selection);
     if manager != HAGEN {
         let changes = all
             .differences
@@ -275,11 +328,15 @@ pub(crate) fn compare_all(
             .flat_map(|difference| &mut difference.changes);
         changes.for_each(|change| kubernetes::pruned_by(manager, change));
     }
-    all.differences
-        .iter_mut()
-        .for_each(|difference| standby_limits::add_order(blueprint, difference));
+    for difference in &mut all.differences {
+        finishing::name_scripts(blueprint, set, difference);
+        standby_limits::add_order(blueprint, difference);
+    }
+    redis_departures::rate_departures(blueprint, &mut all.differences);
     lasting::rate_lasting_effects(blueprint, set, terraform.is_empty(), &mut all.differences);
     all.differences = renames::merge_renames(all.differences);
+    all.differences
+        .extend(moves::compare_nodes(blueprint, set, state, &dumps));
     all.differences.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
     all.differences.iter_mut().for_each(|difference| masks.hide(difference));
     all
@@ -292,6 +349,7 @@ fn uncompared_note(
     regions: &BTreeSet<&str>,
     dns: bool,
     terraform: bool,
+    inspected: &[String],
 ) -> Option<String> {
     if state
         .deployed
@@ -324,10 +382,15 @@ fn uncompared_note(
     if rendered(ArtifactKind::PrometheusRules) && !shows(|deployed| matches!(deployed, Deployed::Rules(_))) {
         parts.push("the rules that Prometheus has loaded".to_owned());
     }
-    if !patroni::rest_endpoints(set).is_empty() && !shows(|deployed| matches!(deployed, Deployed::Patroni(_))) {
+    let has_other_patroni = patroni::rest_endpoints(set)
+        .iter()
+        .any(|rest| !inspected.contains(&rest.artifact));
+    if has_other_patroni && !shows(|deployed| matches!(deployed, Deployed::Patroni(_))) {
         parts.push("the dynamic configuration of Patroni".to_owned());
     }
-    if redis::is_rendered(set) && !shows(|deployed| matches!(deployed, Deployed::Redis(_) | Deployed::Layout(_))) {
+    if redis::is_rendered_outside(set, inspected)
+        && !shows(|deployed| matches!(deployed, Deployed::Redis(_) | Deployed::Layout(_)))
+    {
         parts.push("the settings and the layout of Redis".to_owned());
     }
     (!parts.is_empty()).then(|| format!("not compared, because no source shows them: {}", parts.join(", ")))

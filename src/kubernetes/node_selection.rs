@@ -86,6 +86,17 @@ impl<'a, T: ObjectTree> NodeCondition<'a, T> {
         matches!(self.label(), NodeLabel::Host | NodeLabel::Other) && !self.accepts(None)
     }
 
+    fn implies(&self, other: &Self) -> bool {
+        if self.key != other.key {
+            return false;
+        }
+        let mut values = self.values.iter().map(T::string);
+        if self.operator == "In" {
+            return values.all(|value| other.accepts(value));
+        }
+        self.operator == other.operator && values.eq(other.values.iter().map(T::string))
+    }
+
     fn from_expression(expression: &'a T) -> Self {
         let [key, operator] = ["key", "operator"].map(|key| expression.text(key));
         Self {
@@ -153,6 +164,11 @@ impl<'a, T: ObjectTree> NodeSelection<'a, T> {
 
     pub(crate) fn allows(&self, holds: impl Fn(&NodeCondition<'a, T>) -> bool) -> bool {
         self.0.iter().any(|term| term.iter().all(&holds))
+    }
+
+    /// Whether the selection has this condition already, or a stricter list of values for its label.
+    pub(crate) fn implies(&self, condition: &NodeCondition<'a, T>) -> bool {
+        self.conditions().any(|own| own.implies(condition))
     }
 
     /// The shortest list of a label's values in each alternative, if all have one.

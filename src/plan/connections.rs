@@ -553,13 +553,16 @@ fn connect_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need
         }
         to.set_address(object, spec.ports.redis);
     } else {
-        let nodes = cluster.nodes(region);
+        let nodes = blueprint.redis_nodes(cluster, region);
         let address = |node: &crate::blueprint::placement::Node| node.address.clone().unwrap_or_default();
         let addresses: Vec<String> = nodes.iter().map(address).collect();
         to.ports = nodes.iter().map(|node| node.ports.redis).collect();
         if sentinel {
             connect_sentinels(blueprint, region, cluster, to);
-            let watching = cluster.sentinels(region).into_iter().filter_map(|s| s.address);
+            let watching = blueprint
+                .redis_sentinels(cluster, region)
+                .into_iter()
+                .filter_map(|s| s.address);
             let hosts: std::collections::BTreeSet<String> = addresses.into_iter().chain(watching).collect();
             to.peer = Peer::Hosts(hosts.into_iter().collect());
             return;
@@ -579,7 +582,7 @@ fn connect_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need
 
 /// Sets the sentinels' addresses and the master name. Omits HOST, so that a client cannot write to a former primary.
 fn connect_sentinels(blueprint: &Blueprint, region: &Region, store: &Redis, to: &mut Connection) {
-    let watching = store.sentinels(region);
+    let watching = blueprint.redis_sentinels(store, region);
     let with_port = |s: &Sentinel| match &s.address {
         None => format!("{}:{}", store.pod_host(blueprint, &s.name), s.port),
         Some(v6) if v6.contains(':') => format!("[{v6}]:{}", s.port),

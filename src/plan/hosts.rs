@@ -152,12 +152,12 @@ pub(super) fn add_redis(plan: &mut PlanBuilder<'_>, redis: &Redis) {
     let first = programs.first().map(|installed| installed.host.clone());
     programs.retain(|installed| installed.program != Program::RedisBackup || Some(&installed.host) == first.as_ref());
     let mut store = StoreOnHosts::new(&redis.name, programs);
-    redis
-        .nodes(plan.region)
+    plan.blueprint
+        .redis_nodes(redis, plan.region)
         .into_iter()
         .for_each(|n| store.set_data_directory(Kind::RedisNode, n.name, Some(n.zone), n.data));
-    redis
-        .sentinels(plan.region)
+    plan.blueprint
+        .redis_sentinels(redis, plan.region)
         .into_iter()
         .for_each(|s| store.set_data_directory(Kind::Sentinel, s.name, Some(s.zone), s.data));
     let mut secrets = add_certificates(plan, &at, spec.tls.as_ref());

@@ -73,6 +73,12 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
     });
     let members = [plan.add_after(set, &[&secrets, etcd.as_slice(), &source])];
 
+    let settings = Component {
+        traffic: flows.settings_traffic(),
+        ..plan.pod_component(Kind::Settings, &names::postgres_settings(name), &at, 1)
+    };
+    plan.add_after(settings, &[&secrets, &members]);
+
     let mut front = members.clone();
     if cluster.has_router() {
         let pods = plan.pod_component(
@@ -189,7 +195,7 @@ pub(super) fn add_redis(plan: &mut PlanBuilder<'_>, store: &Redis) {
         .is_some_and(|m| m.exporters.redis.is_some());
     let secrets = plan.secrets_of(&at);
     let mut nodes = Vec::new();
-    for node in store.nodes(plan.region) {
+    for node in plan.blueprint.redis_nodes(store, plan.region) {
         let mut ports = vec![
             node.ports.redis,
             if spec.is_sentinel() {

@@ -334,7 +334,7 @@ fn build_workload<'a>(
         }
         Kind::RedisNode => {
             let store = blueprint.redis(component.item())?;
-            let nodes = store.nodes(plan.region);
+            let nodes = blueprint.redis_nodes(store, plan.region);
             let shard = nodes
                 .iter()
                 .find(|node| node.is_primary() && node.name == component.id.name)?

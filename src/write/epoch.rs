@@ -19,7 +19,7 @@ impl LowerEpoch {
     /// Compares the epoch of a request with that of its directory. Another blueprint's directory has its own error.
     pub(super) fn find(state: &State, request: &Request<'_>, epoch: u32) -> Option<Self> {
         let is_own = state.lock.as_ref().is_some_and(|lock| lock.belongs_to(request));
-        let of_directory = locked_epoch(state).max(annotated_epoch(state));
+        let of_directory = directory_epoch(state);
         (is_own && of_directory > epoch).then_some(Self {
             of_directory,
             of_blueprint: epoch,
@@ -40,6 +40,11 @@ impl LowerEpoch {
 pub(crate) enum EpochWriteError {
     Write(WriteError),
     Lower(LowerEpoch),
+    /// The caller has reviewed the former output, and objects to the change.
+    Refused {
+        why: String,
+        fix: String,
+    },
 }
 
 impl From<WriteError> for EpochWriteError {
@@ -57,6 +62,10 @@ pub(super) fn choose_epoch(state: &State, request: &Request<'_>, epoch: u32) -> 
         Some(lower) if request.selection.is_partial() => Ok(lower.of_directory),
         Some(_) => Ok(epoch),
     }
+}
+
+pub(super) fn directory_epoch(state: &State) -> u32 {
+    locked_epoch(state).max(annotated_epoch(state))
 }
 
 /// The epoch in the lock. Of the two sides of a merge conflict, the higher one counts.

@@ -8,6 +8,7 @@ mod attributes;
 mod commit;
 mod epoch;
 mod error;
+mod former;
 mod kustomization;
 mod lock;
 mod markers;
@@ -21,6 +22,7 @@ use std::path::{Path, PathBuf};
 
 pub(crate) use epoch::{EpochWriteError, LowerEpoch};
 pub use error::{Conflict, ConflictKind, WriteError};
+pub(crate) use former::FormerOutput;
 pub use lock::{LOCK, Lock, LockedFile, digest};
 pub use merge::{History, Merge};
 pub use paths::{JOURNAL, RUNNING, STAGE_PREFIX};
@@ -152,8 +154,22 @@ pub(crate) fn write_at_epoch(
     history: History<'_>,
     epoch: u32,
 ) -> Result<(Outcome, Before), EpochWriteError> {
+    write_reviewed(env, root, request, history, epoch, |_| Ok(()))
+}
+
+/// The same, unless `review` objects to replacing the files that are there.
+pub(crate) fn write_reviewed(
+    env: &dyn Env,
+    root: &Path,
+    request: &Request<'_>,
+    history: History<'_>,
+    epoch: u32,
+    review: impl FnOnce(FormerOutput<'_>) -> Result<(), EpochWriteError>,
+) -> Result<(Outcome, Before), EpochWriteError> {
     write_directory(env, root, request, history, |state| {
-        epoch::choose_epoch(state, request, epoch)
+        let epoch = epoch::choose_epoch(state, request, epoch)?;
+        FormerOutput::new(state, request).map_or(Ok(()), review)?;
+        Ok(epoch)
     })
 }
 

@@ -17,7 +17,7 @@ mod findings;
 mod migration;
 mod page;
 mod pods;
-mod properties;
+pub(crate) mod properties;
 mod region;
 mod remediations;
 mod report;

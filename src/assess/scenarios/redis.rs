@@ -116,20 +116,30 @@ fn can_vote(store: &RedisPart<'_>, hit: Hit<'_>) -> bool {
             .sentinel
             .as_ref()
             .is_some_and(|sentinel| !sentinel.hosts.is_empty());
-        let sentinels = CopyPlacement::in_zones(store.sentinels(region).into_iter().map(|sentinel| sentinel.zone));
+        let sentinels = CopyPlacement::in_zones(
+            store
+                .blueprint
+                .redis_sentinels(store, region)
+                .into_iter()
+                .map(|sentinel| sentinel.zone),
+        );
         return (is_apart && matches!(hit, Hit::Primaries(_))) || sentinels.keep_majority(hit);
     }
     let Hit::Zones([first, later @ ..]) = hit else {
         return true;
     };
-    let losses = zone_losses(&store.nodes(region), &region.spec.zones);
+    let losses = zone_losses(&store.blueprint.redis_nodes(store, region), &region.spec.zones);
     let loss = losses.iter().find(|loss| loss.zone == *first);
     loss.is_none_or(|loss| loss.survives() && !loss.next_stops.iter().any(|zone| later.contains(&zone.as_str())))
 }
 
 /// Whether a majority is left that a restored shard can join.
 fn can_rejoin(store: &RedisPart<'_>, hit: Hit<'_>) -> bool {
-    let nodes = store.nodes(home_region(store)).into_iter().map(|node| node.zone);
+    let nodes = store
+        .blueprint
+        .redis_nodes(store, home_region(store))
+        .into_iter()
+        .map(|node| node.zone);
     can_vote(store, hit) || (!store.spec.is_sentinel() && CopyPlacement::in_zones(nodes).keep_majority(hit))
 }
 
@@ -164,7 +174,7 @@ pub(crate) fn loss_effect(store: &RedisPart<'_>, hit: Hit<'_>) -> Effect {
 /// The fewest instances, whether primary or replica, that any shard keeps after the failure.
 fn fewest_shard_survivors(store: &RedisPart<'_>, hit: Hit<'_>) -> usize {
     let mut zones_by_shard = vec![Vec::new(); store.spec.shards() as usize];
-    for node in store.nodes(home_region(store)) {
+    for node in store.blueprint.redis_nodes(store, home_region(store)) {
         zones_by_shard[node.shard as usize].push(node.zone);
     }
 

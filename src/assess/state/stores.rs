@@ -232,7 +232,7 @@ fn redis_state(site: &DamagedRegion<'_>, redis: &Redis) -> Serving {
         return Serving::placed_by_others(name);
     };
 
-    let nodes = redis.nodes(region);
+    let nodes = site.blueprint.redis_nodes(redis, region);
     let shards: Vec<_> = nodes
         .iter()
         .filter(|node| node.is_primary())

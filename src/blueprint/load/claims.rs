@@ -343,7 +343,7 @@ fn claim_machines(blueprint: &Blueprint, claims: &mut Claims) {
             .filter(|r| on_hosts(r.spec.platform) && r.in_region(region))
         {
             let name = cluster.name.as_str();
-            for node in cluster.nodes(region) {
+            for node in blueprint.redis_nodes(cluster, region) {
                 node.address
                     .iter()
                     .for_each(|address| add(address, node.ports.redis, &["redis", name], &node.name));
@@ -353,7 +353,7 @@ fn claim_machines(blueprint: &Blueprint, claims: &mut Claims) {
                 .sentinel
                 .as_ref()
                 .is_some_and(|sentinel| !sentinel.hosts.is_empty());
-            for sentinel_host in cluster.sentinels(region).iter().filter(|_| apart) {
+            for sentinel_host in blueprint.redis_sentinels(cluster, region).iter().filter(|_| apart) {
                 sentinel_host.address.iter().for_each(|address| {
                     add(
                         address,

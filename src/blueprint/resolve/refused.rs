@@ -132,9 +132,15 @@ impl Resolver<'_> {
         }
         for cluster in redis.iter().filter(|c| c.on_kubernetes()) {
             let at = path!["redis", &cluster.name];
-            let nodes = (0..cluster.node_count()).map(|node| node.to_string());
+            let regions = self.regions.iter().filter(|region| cluster.in_region(region));
+            for region in regions.filter(|region| !region.spec.zones.is_empty()) {
+                let layout = self.extensions.redis_layout(&cluster.name, &region.name);
+                for node in cluster.placement(region).nodes(layout) {
+                    taken.entry(node.name).or_insert((at.clone(), true));
+                }
+            }
             let shards = (0..cluster.spec.shards()).map(|shard| format!("shard-{shard}"));
-            for suffix in REDIS_OBJECTS.iter().map(ToString::to_string).chain(nodes).chain(shards) {
+            for suffix in REDIS_OBJECTS.iter().map(ToString::to_string).chain(shards) {
                 taken
                     .entry(format!("{}-{suffix}", cluster.object()))
                     .or_insert((at.clone(), true));

@@ -1,7 +1,7 @@
 //! Checks Redis under Sentinel: finds fields of the other topology, and sentinels that cannot reach a majority.
 
 use super::Resolver;
-use crate::blueprint::placement::{majority, preferred_zone};
+use crate::blueprint::placement::{RedisPlacement, majority};
 use crate::blueprint::raw;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
@@ -125,10 +125,15 @@ impl Resolver<'_> {
             if there.is_empty() {
                 continue;
             }
+            let placement = RedisPlacement {
+                name,
+                spec,
+                zones: there,
+            };
+            let layout = self.extensions.redis_layout(name, &region.name);
+            let nodes = placement.nodes(layout);
             let zones: Vec<&str> = if inside {
-                (0..=spec.replicas_per_shard)
-                    .map(|rank| there[preferred_zone(there.len(), 0, rank)].as_str())
-                    .collect()
+                nodes.iter().map(|node| node.zone.as_str()).collect()
             } else {
                 let hosts = own.unwrap_or(&spec.hosts).values().map(|host| host.zone.as_str());
                 hosts.filter(|zone| there.iter().any(|known| known == zone)).collect()
@@ -193,6 +198,8 @@ impl Resolver<'_> {
                     .fix(if region.spec.zones.len() == 1 {
                         "run in three zones. If you accept the loss of the site, set `singleSite: true` in the region \
                          instead"
+                    } else if inside && region.spec.zones.len() > 2 {
+                        "in `layout`, replace a node of that zone with a new number in the zone with the fewest nodes"
                     } else if inside {
                         "give the region a third zone, or leave it out of `regions`"
                     } else {

@@ -246,6 +246,12 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
             Fix::Fallback("use something like `postgres.main`, `redis.sessions`, `services.api` or `external.openai`"),
         );
     }
+    if pattern.starts_with("^((0|[1-9][0-9]{0,5})@") {
+        return owned(
+            "it must be a node such as `3@zone-b`, or the name of a host",
+            Fix::Fallback("use `NUMBER@ZONE` on Kubernetes, and a key of `hosts` on hosts"),
+        );
+    }
     if pattern == SCHEDULE {
         return owned(
             "a schedule has five fields, without seconds or a time zone, or is a single word such as @daily",

@@ -11,12 +11,14 @@ use crate::cli::args::{FindingsFormat, Render};
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure};
 use crate::diff::Masks;
+use crate::diff::etcd_members::{self, EtcdResize};
+use crate::diff::moves::{MOVE_HARM, RedisMoves};
 use crate::document::NodeKind;
 use crate::env::Os;
 use crate::render::{ArtifactKind, ArtifactSet, Selection};
 use crate::report::{self, Format, Section};
 use crate::state::merge;
-use crate::write::{self, Before, EpochWriteError, LowerEpoch, Request};
+use crate::write::{self, Before, EpochWriteError, FormerOutput, LowerEpoch, Request};
 
 const README: &str = "README.md";
 
@@ -149,7 +151,11 @@ fn render_tree(
             },
         );
     }
-    let (outcome, before) = write::write_at_epoch(&Os, &root, &request, &history, epoch)
+    let review = |former: FormerOutput<'_>| {
+        review_etcd(args, blueprint, &set, &former)?;
+        review_moves(args, blueprint, &set, &former, output)
+    };
+    let (outcome, before) = write::write_reviewed(&Os, &root, &request, &history, epoch, review)
         .map_err(|error| epoch_write_failure(error, &root))?;
     if args.format == FindingsFormat::Json {
         let files = serde_json::json!({
@@ -174,9 +180,71 @@ fn render_tree(
     Ok(ExitStatus::Ok)
 }
 
+/// Refuses output in which an existing etcd has another number of pods.
+fn review_etcd(
+    args: &Render,
+    blueprint: &Blueprint,
+    set: &ArtifactSet,
+    former: &FormerOutput<'_>,
+) -> Result<(), EpochWriteError> {
+    let is_recovery = former.epoch() != blueprint.spec.metadata.epoch;
+    if args.move_nodes || is_recovery {
+        return Ok(());
+    }
+    let resize = etcd_members::find_resize(blueprint, set, |path| former.replaced_texts(path));
+    let Some(EtcdResize { cluster, before, after }) = resize else {
+        return Ok(());
+    };
+
+    Err(EpochWriteError::Refused {
+        why: format!(
+            "this edit would scale the etcd of postgres.{cluster} from {before} to {after} pods\nnote: etcd does not \
+             follow its pods. Added pods do not join and can form a second etcd, and removed pods still count \
+             towards the quorum."
+        ),
+        fix: format!(
+            "set `postgres.{cluster}.consensus.members: {before}`. If this etcd was never deployed, or `etcdctl \
+             member list` shows {after} members, pass --move-nodes instead."
+        ),
+    })
+}
+
+/// Refuses output in which an existing Redis node has another shard, zone or name.
+fn review_moves(
+    args: &Render,
+    blueprint: &Blueprint,
+    set: &ArtifactSet,
+    former: &FormerOutput<'_>,
+    output: &mut Console,
+) -> Result<(), EpochWriteError> {
+    let moves = RedisMoves::from_files(blueprint, set, |path| former.replaced_texts(path));
+    if moves.is_empty() {
+        return Ok(());
+    }
+
+    // A recovery may rebuild a region in other zones, and must never wait for an edit of the blueprint.
+    let is_recovery = former.epoch() != blueprint.spec.metadata.epoch;
+    let nodes = moves.describe();
+    if args.move_nodes || is_recovery {
+        let warning = format!("warning: these Redis nodes move, and cannot use the data that they have:\n{nodes}");
+        output.print_stderr(&format!("{}\n", report::sanitize_message(&warning)));
+        return Ok(());
+    }
+    Err(EpochWriteError::Refused {
+        why: format!("this edit would move Redis nodes\n{nodes}\nnote: {MOVE_HARM}"),
+        fix: format!(
+            "{}\nIf these nodes were never deployed, or you will delete their data, pass --move-nodes instead.",
+            moves.advice()
+        ),
+    })
+}
+
 pub(super) fn epoch_write_failure(error: EpochWriteError, root: &Path) -> Failure {
     match error {
         EpochWriteError::Write(error) => write_failure(error),
+        EpochWriteError::Refused { why, fix } => {
+            Failure::new(format!("nothing was written to {}: {why}", root.display())).hint(fix)
+        }
         EpochWriteError::Lower(lower) => {
             Failure::new(format!("nothing was written: {}", lower.describe(root))).hint(LowerEpoch::FIX)
         }

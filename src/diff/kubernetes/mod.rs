@@ -21,6 +21,7 @@ mod recovered;
 mod redirects;
 mod region;
 mod risk;
+mod stranded;
 mod subject;
 mod tree;
 mod workloads;

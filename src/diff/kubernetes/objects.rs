@@ -9,6 +9,7 @@ use super::compare::{CompareSettings, compare_object};
 use super::defaults::strip_server_fields;
 use super::existence::{self, RemainingObjects, scale_target};
 use super::pods::{self, ClusterPods};
+use super::stranded::RescheduledWorkload;
 use super::subject::{ComparedObjects, RiskSubject, has_owner, string_at};
 use super::{DeployedObject, RenderedDiffObject, cloudnative, lifecycle, protection, recovered, redirects};
 use crate::blueprint::Blueprint;
@@ -120,6 +121,7 @@ impl RegionSides<'_> {
             );
             if let Some(old) = old {
                 cloudnative::add_split_advice(new, &mut changes);
+                self.rate_stranded_pods(old, new, &shown, &mut changes);
                 let sides = redirects::ClusterSides {
                     blueprint: self.blueprint,
                     old,
@@ -138,7 +140,8 @@ impl RegionSides<'_> {
                 }
                 changes.extend(lifecycle::pending_deletion(live));
                 if changes.is_empty() {
-                    match lifecycle::outdated_pods(RiskSubject::of(new), new, live, &shown) {
+                    let is_live = cluster.is_some_and(|cluster| !cluster.queried.is_empty());
+                    match lifecycle::outdated_pods(RiskSubject::of(new), new, live, &shown, is_live) {
                         Some(Ok(change)) => changes.push(change),
                         Some(Err(note)) => all.notes.push(format!("in {}, {note}", self.region)),
                         None => {}
@@ -162,6 +165,20 @@ impl RegionSides<'_> {
         }
         self.rate_redirects(&mut all);
         all
+    }
+
+    fn rate_stranded_pods(&self, old: &Value, new: &Value, shown: &[&Value], changes: &mut [Change]) {
+        // The blueprint lacks a lost region, whose pods are stopped on purpose.
+        if let Some(region) = self.blueprint.region(self.region) {
+            let workload = RescheduledWorkload {
+                blueprint: self.blueprint,
+                region,
+                old,
+                new,
+                shown,
+            };
+            workload.rate_changes(changes);
+        }
     }
 
     /// Whether `instance.id` names this Cluster in its primary region, as it does for a takeover.

@@ -220,7 +220,7 @@ impl AlertContext<'_> {
 
     /// redis_exporter of a cluster, one instance for each node in the order of placement.
     pub(crate) fn redis_scope(&self, cluster: &Redis) -> MetricScope {
-        let nodes = cluster.nodes(self.region);
+        let nodes = self.blueprint.redis_nodes(cluster, self.region);
         if cluster.on_kubernetes() {
             return self.redis_pods(cluster, cluster.spec.is_sentinel().then_some(JOB_REDIS));
         }
@@ -232,7 +232,7 @@ impl AlertContext<'_> {
 
     /// The pods of a store. Under Sentinel each exporter is scraped twice, and only `job` distinguishes the series.
     fn redis_pods(&self, store: &Redis, job: Option<&str>) -> MetricScope {
-        let nodes = store.nodes(self.region);
+        let nodes = self.blueprint.redis_nodes(store, self.region);
         let pods = nodes.iter().map(|node| names::pod(&node.name, 0));
         let base = job.map_or_else(MetricScope::default, |job| MetricScope::default().label_eq("job", job));
         self.extend_pod_scope(
@@ -249,7 +249,7 @@ impl AlertContext<'_> {
             return self.redis_pods(store, Some(JOB_SENTINEL));
         }
         let base = self.host_scope(JOB_SENTINEL, &store.name);
-        let each = store.sentinels(self.region);
+        let each = self.blueprint.redis_sentinels(store, self.region);
         each.iter().fold(base, |base, s| {
             base.instance(&[("instance", &s.name), (names::ZONE_LABEL, &s.zone)])
         })

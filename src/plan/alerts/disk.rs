@@ -92,7 +92,7 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
             stops: "PostgreSQL stops when it cannot write its WAL. A failover does not help if the other members are \
                     equally full.",
             origin: path!["postgres", &store.name, "storage"],
-            scope: claim_scope(context, &store.object(), "", store.member_count(region)),
+            scope: claim_scope(context, &store.object(), "", 0..store.member_count(region)),
         });
         all.push(Volumes {
             component: "etcd",
@@ -104,7 +104,7 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
                 context,
                 &names::postgres_etcd(&store.name),
                 "",
-                store.etcd_count(region),
+                0..store.etcd_count(region),
             ),
         });
     }
@@ -122,13 +122,15 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
             remarks.push(unseen(ItemRef::Redis(&store.name).to_string()));
             continue;
         }
+        let nodes = b.redis_nodes(store, region);
+        let numbers = nodes.iter().filter_map(|node| store.node_number(&node.name));
         all.push(Volumes {
             component: "redis",
             name: &store.name,
             stops: "Redis refuses writes when it cannot append them to its file. Each rewrite of that file needs \
                     space for a second copy.",
             origin: path!["redis", &store.name, "storage"],
-            scope: claim_scope(context, &store.object(), "-0", store.nodes(region).len()),
+            scope: claim_scope(context, &store.object(), "-0", numbers),
         });
     }
     let all = all.iter().filter(|volumes| volumes.scope.instance_count() > 0);
@@ -161,14 +163,19 @@ fn cnpg_claim_scope(context: &AlertContext<'_>, cluster: &Postgres) -> MetricSco
 }
 
 /// The claims of StatefulSets: `data-POD`.
-fn claim_scope(context: &AlertContext<'_>, object: &str, suffix: &str, count: usize) -> MetricScope {
+fn claim_scope(
+    context: &AlertContext<'_>,
+    object: &str,
+    suffix: &str,
+    numbers: impl Iterator<Item = usize>,
+) -> MetricScope {
     let scope = MetricScope::default()
         .label_eq("namespace", &context.blueprint.namespace)
         .label_matches(
             "persistentvolumeclaim",
             format!("data-{}-[0-9]+{suffix}", escape_regex(object)),
         );
-    (0..count).fold(scope, |scope, at| {
+    numbers.fold(scope, |scope, at| {
         scope.instance(&[("persistentvolumeclaim", &format!("data-{object}-{at}{suffix}"))])
     })
 }

@@ -210,14 +210,12 @@ pub(crate) fn tls_targets(context: &AlertContext<'_>) -> Vec<TlsProbeTarget> {
             }
         };
         all.extend(
-            store
-                .nodes(region)
+            b.redis_nodes(store, region)
                 .into_iter()
                 .map(|node| target(node.name, node.address, node.ports.redis)),
         );
         all.extend(
-            store
-                .sentinels(region)
+            b.redis_sentinels(store, region)
                 .into_iter()
                 .map(|s| target(s.name, s.address, s.port)),
         );

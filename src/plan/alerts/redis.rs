@@ -73,7 +73,7 @@ pub(crate) fn redis_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<S
         let cluster = MonitoredRedis {
             context: *context,
             spec,
-            nodes: spec.nodes(context.region),
+            nodes: context.blueprint.redis_nodes(spec, context.region),
             scope: context.redis_scope(spec),
             labels: context.store_labels("redis", &spec.name),
             origin: path!["redis", &spec.name],

@@ -211,7 +211,7 @@ fn redis_job(context: &AlertContext<'_>, cluster: &Redis) -> StaticScrapeJob {
     );
     job.path = "/scrape";
     let scheme = if cluster.spec.tls.is_some() { "rediss" } else { "redis" };
-    for node in cluster.nodes(context.region) {
+    for node in context.blueprint.redis_nodes(cluster, context.region) {
         let Some(host) = &node.address else { continue };
         let mut target_labels = host_labels(context, &cluster.name, &node.name, Some(&node.zone));
         target_labels.insert(
@@ -228,8 +228,8 @@ fn sentinel_job(context: &AlertContext<'_>, store: &Redis) -> StaticScrapeJob {
     let mut job = StaticScrapeJob::new(JOB_SENTINEL, "redis_exporter, with a sentinel as the target.");
     job.path = "/scrape";
     let scheme = if store.spec.tls.is_some() { "rediss" } else { "redis" };
-    let nodes = store.nodes(context.region);
-    for sentinel in store.sentinels(context.region) {
+    let nodes = context.blueprint.redis_nodes(store, context.region);
+    for sentinel in context.blueprint.redis_sentinels(store, context.region) {
         let colocated = nodes.iter().find(|node| node.name == sentinel.name);
         let exporter_node = colocated
             .or_else(|| nodes.iter().find(|node| node.zone == sentinel.zone))

@@ -9,6 +9,7 @@ use similar::TextDiff;
 
 use super::{DiffReport, change_marker, difference_marker, group_by_key, moved_from_suffix, risk_label, times};
 use crate::blueprint::names::ADOPTED;
+use crate::diff::moves::LAYOUT_BEGIN;
 use crate::diff::{CLIENT_SIDE, Change, ChangeKind, Difference, GITOPS, Risk};
 use crate::report::place::{one_line, sanitize_message};
 
@@ -323,8 +324,17 @@ pub(super) fn write_changes(difference: &Difference, style: ChangeStyle, out: &m
         // A routine change needs no instructions, and an update by a bot has many such changes.
         let is_routine = !rating.is_rated() && rating.risk < Risk::DataLoss;
         if let Some(how) = rating.how.as_ref().filter(|_| !is_routine) {
-            let _ = writeln!(out, "      = how: {}", one_line(how));
+            write_instructions(how, out);
         }
+    }
+}
+
+/// Instructions take one line, except for the YAML of a layout, which people paste.
+fn write_instructions(how: &str, out: &mut String) {
+    let (sentence, layout) = how.split_at(how.find(LAYOUT_BEGIN).unwrap_or(how.len()));
+    let _ = writeln!(out, "      = how: {}", one_line(sentence.trim_end()));
+    for line in sanitize_message(layout).lines() {
+        let _ = writeln!(out, "      {line}");
     }
 }
 

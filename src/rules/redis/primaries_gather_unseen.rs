@@ -54,7 +54,7 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
     {
         for region in blueprint.regions.iter().filter(|region| redis.in_region(region)) {
             let zones = &region.spec.zones;
-            let losses = zone_losses(&redis.nodes(region), zones);
+            let losses = zone_losses(&blueprint.redis_nodes(redis, region), zones);
             if zones.len() < 2 || losses.iter().any(|loss| !loss.survives()) {
                 continue;
             }

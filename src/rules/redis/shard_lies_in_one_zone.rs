@@ -62,7 +62,7 @@ fn find_single_zone_shards(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
         }
         for region in blueprint.regions.iter().filter(|region| redis.in_region(region)) {
             let zones = &region.spec.zones;
-            let nodes = redis.nodes(region);
+            let nodes = blueprint.redis_nodes(redis, region);
             if zones.len() < 2 {
                 continue;
             }
@@ -70,7 +70,13 @@ fn find_single_zone_shards(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                 .into_iter()
                 .filter(|loss| !loss.shards_lost.is_empty())
             {
-                findings.push(single_zone_finding(redis, &nodes, &loss.zone, &loss.shards_lost));
+                let layout = blueprint.extensions().redis_layout(&redis.name, &region.name);
+                let shard = loss.shards_lost[0] as usize;
+                findings.push(if blueprint.has_redis_layout(redis, region) && shard < layout.len() {
+                    listed_shard_finding(redis, &region.name, &loss.zone, shard)
+                } else {
+                    single_zone_finding(redis, &nodes, &loss.zone, &loss.shards_lost)
+                });
             }
         }
     }
@@ -95,6 +101,20 @@ fn check_unreplicated(redis: &Redis) -> Option<Diagnostic> {
         .fix("set `replicasPerShard: 1`, in another zone")
         .edit(at.key("replicasPerShard"), 1),
     )
+}
+
+/// Reports a shard that `layout` keeps in one zone.
+fn listed_shard_finding(redis: &Redis, region: &str, zone: &str, shard: usize) -> Diagnostic {
+    let replacement = if redis.on_kubernetes() { "number" } else { "host" };
+    RULE.finding(
+        Place::Value(path!["redis", redis.name, "layout", region].index(shard)),
+        format!("the loss of zone `{zone}` takes down shard {shard} of `{}`", redis.name),
+    )
+    .label(format!("all nodes of the shard are in `{zone}`"))
+    .because("no replica is left to promote (X-RD-5)")
+    .fix(format!(
+        "replace one of its replicas with a new {replacement} in another zone"
+    ))
 }
 
 fn single_zone_finding(redis: &Redis, nodes: &[Node], zone: &str, shards: &[u32]) -> Diagnostic {

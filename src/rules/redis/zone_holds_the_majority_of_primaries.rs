@@ -52,12 +52,25 @@ fn find_zones_with_too_many_primaries(blueprint: &Blueprint, findings: &mut Vec<
             if zones.len() < 2 {
                 continue;
             }
-            let losses = zone_losses(&redis.nodes(region), zones);
+            let losses = zone_losses(&blueprint.redis_nodes(redis, region), zones);
             let worst = losses.iter().filter(|loss| loss.primaries_left < loss.majority);
             let Some(worst) = worst.min_by_key(|loss| loss.primaries_left) else {
                 continue;
             };
-            findings.push(majority_finding(redis, worst, (&region.name, zones.len())));
+            let mut finding = majority_finding(redis, worst, (&region.name, zones.len()));
+            let shards = redis.spec.shards() as usize;
+            let even_spread_survives = shards - shards.div_ceil(zones.len()) >= worst.majority;
+            if even_spread_survives && blueprint.has_redis_layout(redis, region) {
+                let layout = path!["redis", redis.name, "layout", region.name];
+                finding = finding
+                    .also(Place::Key(layout), "the first node of each shard is its primary")
+                    .fix(format!(
+                        "in `layout`, start at most {} of the shards with a node of the same zone: list a replica \
+                         first, or replace the primary with a new node",
+                        shards - worst.majority
+                    ));
+            }
+            findings.push(finding);
             // Other regions have the same layout or the same fix.
             break;
         }

@@ -54,7 +54,7 @@ impl Dice {
     }
 }
 
-fn merge_into(base: &mut Value, patch: &Value) {
+pub(crate) fn merge_into(base: &mut Value, patch: &Value) {
     let Some(fields) = patch.as_object() else {
         return patch.clone_into(base);
     };

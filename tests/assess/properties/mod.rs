@@ -8,7 +8,7 @@ use generator::Sample;
 
 mod commands;
 mod copies;
-pub(super) mod generator;
+pub(crate) mod generator;
 mod verdicts;
 
 /// A figure's bound (known, unknown, unbounded) and, if it is known, its worst case in whole seconds.

@@ -11,7 +11,7 @@ use crate::plan::alerts::redis::allowed_lag;
 /// Whether the store is ready for a failover or a restore.
 pub(crate) fn readiness_panels(context: &AlertContext<'_>, store: &Redis) -> Vec<Panel> {
     let scope = context.redis_scope(store);
-    let nodes = store.nodes(context.region);
+    let nodes = context.blueprint.redis_nodes(store, context.region);
     let shards = store.spec.shards() as usize;
     if nodes.is_empty() {
         return Vec::new();

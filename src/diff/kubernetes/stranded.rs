@@ -1,0 +1,287 @@
+//! Finds scheduling rules that would keep an existing pod away from its volume.
+//!
+//! The apply succeeds and the pod keeps running. Its replacement then stays Pending until someone deletes the volume.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::subject::{RiskSubject, StorePart, is_from_hagen, pod_template, string_at};
+use super::workloads::restart_rating;
+use crate::blueprint::volume_claims::{VolumeClaim, VolumeScope, own_claim_name};
+use crate::blueprint::{Blueprint, Region};
+use crate::diff::{Change, ChangeKind, Risk, RiskRating};
+use crate::kubernetes::node_selection::{NodeLabel, NodeSelection, REQUIRED, ZONE, has_topology};
+use crate::kubernetes::tree::array_or_empty;
+
+/// The fields of a pod or a Cluster that restrict its nodes.
+const SELECTION_FIELDS: [&str; 2] = ["spec.nodeSelector", "spec.affinity"];
+const SPREAD_FIELDS: [&str; 2] = ["spec.topologySpreadConstraints", "spec.affinity"];
+
+/// A workload or a CloudNativePG Cluster before and after an apply.
+pub(super) struct RescheduledWorkload<'a> {
+    pub blueprint: &'a Blueprint,
+    pub region: &'a Region,
+    pub old: &'a Value,
+    pub new: &'a Value,
+    /// All deployed objects.
+    pub shown: &'a [&'a Value],
+}
+
+/// A volume that only the nodes of one zone, or only one node, may be able to mount.
+struct BoundVolume<'a> {
+    /// Its entry in `claims`.
+    facts: Option<&'a VolumeClaim>,
+    is_per_pod: bool,
+}
+
+impl BoundVolume<'_> {
+    fn scope(&self) -> Option<VolumeScope> {
+        self.facts?.scope
+    }
+}
+
+impl<'a> RescheduledWorkload<'a> {
+    /// Raises the risk of the changes that separate a pod from its volume.
+    pub(super) fn rate_changes(&self, changes: &mut [Change]) {
+        if changes.is_empty() {
+            return;
+        }
+
+        let volumes = self.bound_volumes();
+        // Pods that share a volume of unknown scope may already run in several zones.
+        if volumes
+            .iter()
+            .any(|volume| volume.is_per_pod || volume.scope().is_some())
+            && let Some(rating) = self.rate_spread()
+        {
+            set_rating(changes, &SPREAD_FIELDS, &rating);
+        }
+        if let Some(place) = volumes.iter().find_map(|volume| self.find_excluded_place(volume)) {
+            let why = format!("the pods can no longer run {place}, so a pod whose volume is there stays Pending");
+            let how = "keep the pods where their volumes are, or copy the data to new volumes first";
+            set_rating(
+                changes,
+                &SELECTION_FIELDS,
+                &RiskRating::new(Risk::DataLoss, why).by(how),
+            );
+        }
+    }
+
+    fn bound_volumes(&self) -> Vec<BoundVolume<'a>> {
+        let claims = &self.blueprint.extensions().claims;
+        let mut volumes = Vec::new();
+        if is_cnpg_cluster(self.old) {
+            volumes.push(BoundVolume {
+                facts: None,
+                is_per_pod: true,
+            });
+        }
+        for template in array_or_empty(&self.old["spec"]["volumeClaimTemplates"]) {
+            let name = own_claim_name(object_name(template), object_name(self.old));
+            volumes.push(BoundVolume {
+                facts: claims.get(name.as_str()),
+                is_per_pod: true,
+            });
+        }
+        for volume in array_or_empty(&scheduling_spec(self.old)["volumes"]) {
+            if let Some(name) = volume["persistentVolumeClaim"]["claimName"].as_str() {
+                volumes.push(BoundVolume {
+                    facts: claims.get(name),
+                    is_per_pod: false,
+                });
+            }
+        }
+        volumes.retain(|volume| volume.scope().is_none_or(|scope| scope <= VolumeScope::Zone));
+        volumes
+    }
+
+    /// Describes a place where the volume may be, and which only the old rules allow.
+    fn find_excluded_place(&self, volume: &BoundVolume<'a>) -> Option<String> {
+        let old = node_selection(self.old);
+        let new = node_selection(self.new);
+        let is_excluded = |zone: &&str| allows_zone(&old, zone) && !allows_zone(&new, zone);
+        if let Some(zone) = self.possible_zones(volume, &old).into_iter().find(is_excluded) {
+            return Some(format!("in {zone}"));
+        }
+
+        // A node pool usually spans the zones, so other labels than the host name matter only for a local disk.
+        let is_local = volume.scope() == Some(VolumeScope::Node);
+        let is_binding = |label| label == NodeLabel::Host || (is_local && label == NodeLabel::Other);
+        let mut binding = new.conditions().filter(|condition| is_binding(condition.label()));
+        let narrowed = binding.find(|condition| (is_local || condition.picks_nodes()) && !old.implies(condition))?;
+        Some(format!(
+            "on the nodes that the new rule for `{}` excludes",
+            narrowed.key
+        ))
+    }
+
+    /// The zones that may contain the volume, from the best evidence.
+    fn possible_zones(&self, volume: &BoundVolume<'a>, old: &NodeSelection<'a>) -> Vec<&'a str> {
+        let stated = volume
+            .facts
+            .into_iter()
+            .flat_map(|facts| facts.zone.iter().chain(&facts.zones));
+        // `claims` describes the primary region.
+        let stated: Vec<&str> = stated.map(String::as_str).collect();
+        if !stated.is_empty() && self.region.is_primary() {
+            return stated;
+        }
+        self.observed_zones()
+            .or_else(|| old.listed_values(NodeLabel::Zone))
+            .unwrap_or_else(|| self.region.spec.zones.iter().map(String::as_str).collect())
+    }
+
+    /// Rates a lower limit of pods in a zone. For example, three members in two zones have two volumes in one zone.
+    /// With a third zone the limit falls to one, and the second of those members cannot restart.
+    fn rate_spread(&self) -> Option<RiskRating> {
+        let pods = self.remaining_pods();
+        let zones = self.region.spec.zones.len();
+        let old_limit = zone_limit(self.old, pods, zones);
+        let limit = zone_limit(self.new, pods, zones);
+        if limit >= old_limit {
+            return None;
+        }
+
+        let effect = format!(
+            "a zone may now run only {limit} of these pods, so any further pod with a volume there stays Pending \
+             after a restart"
+        );
+        let Some(observed) = self.observed_zones() else {
+            return self.rate_unknown_zones(&effect);
+        };
+
+        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+        for zone in observed {
+            *counts.entry(zone).or_default() += 1;
+        }
+        let (zone, count) = counts.into_iter().find(|(_, count)| *count > limit)?;
+        let why = format!("{effect}; {zone} has {count}");
+        Some(RiskRating::new(Risk::DataLoss, why).by(format!(
+            "undo the edit, or after the apply delete the PVC and the pod of a replica in {zone}, and rebuild that \
+             replica in another zone"
+        )))
+    }
+
+    /// Rates a lower limit if no source shows where the pods are.
+    fn rate_unknown_zones(&self, effect: &str) -> Option<RiskRating> {
+        // The rules of an object that hagen takes over say too little about where its pods are.
+        if !is_from_hagen(self.old) {
+            return None;
+        }
+
+        // The members that remain of a larger cluster usually fit, and roll.sh has the evidence that is missing here.
+        let subject = RiskSubject::of(self.new);
+        if subject.part == Some(StorePart::Postgres) && subject.on_delete && pod_count(self.new) < pod_count(self.old) {
+            return Some(RiskRating {
+                why: format!("{effect}; roll.sh checks the zones, and refuses to restart such a member").into(),
+                ..restart_rating(subject)
+            });
+        }
+        Some(RiskRating::unrated(format!(
+            "{effect}; no source shows their zones, so add the output of `kubectl get pods,nodes -o yaml` to \
+             `--against`"
+        )))
+    }
+
+    fn remaining_pods(&self) -> usize {
+        pod_count(self.old).min(pod_count(self.new))
+    }
+
+    /// The zone of each pod that remains, if the sources show all of them.
+    fn observed_zones(&self) -> Option<Vec<&'a str>> {
+        let pods = self
+            .shown
+            .iter()
+            .copied()
+            .filter(|object| self.is_remaining_pod(object));
+        let zones: Vec<&str> = pods.filter_map(|pod| self.pod_zone(pod)).collect();
+        (zones.len() >= self.remaining_pods()).then_some(zones)
+    }
+
+    fn is_remaining_pod(&self, object: &Value) -> bool {
+        if object["kind"] != "Pod" || object["metadata"]["namespace"] != self.old["metadata"]["namespace"] {
+            return false;
+        }
+        let Some((owner, ordinal)) = object_name(object).rsplit_once('-') else {
+            return false;
+        };
+        // A StatefulSet removes its last pods. Which instances CloudNativePG removes depends on their roles.
+        let remains = |ordinal: usize| is_cnpg_cluster(self.old) || ordinal < self.remaining_pods();
+        owner == object_name(self.old) && ordinal.parse().is_ok_and(remains)
+    }
+
+    fn pod_zone(&self, pod: &'a Value) -> Option<&'a str> {
+        let is_its_node = |node: &&Value| node["kind"] == "Node" && pod["spec"]["nodeName"] == object_name(node);
+        let labelled = self.shown.iter().copied().find(is_its_node).unwrap_or(pod);
+        labelled["metadata"]["labels"][ZONE].as_str()
+    }
+}
+
+fn set_rating(changes: &mut [Change], fields: &[&str], rating: &RiskRating) {
+    for change in changes {
+        let is_applied = !matches!(change.what, ChangeKind::Foreign(_));
+        if is_applied && fields.iter().any(|field| change.at.contains(field)) {
+            change.graded = rating.clone();
+        }
+    }
+}
+
+fn object_name(object: &Value) -> &str {
+    string_at(object, "/metadata/name")
+}
+
+fn is_cnpg_cluster(object: &Value) -> bool {
+    object["kind"] == "Cluster" && RiskSubject::of(object).is_cnpg()
+}
+
+/// The `spec` of the pods, or that of a Cluster.
+fn scheduling_spec(object: &Value) -> &Value {
+    &pod_template(object).unwrap_or(object)["spec"]
+}
+
+fn pod_count(object: &Value) -> usize {
+    let spec = &object["spec"];
+    let count = spec["replicas"].as_u64().or_else(|| spec["instances"].as_u64());
+    // A workload without pods still has its volumes.
+    count.unwrap_or(1).max(1) as usize
+}
+
+fn node_selection(object: &Value) -> NodeSelection<'_> {
+    let spec = scheduling_spec(object);
+    let affinity = &spec["affinity"];
+    let parent = if is_cnpg_cluster(object) { affinity } else { spec };
+    NodeSelection::new(&parent["nodeSelector"], &affinity["nodeAffinity"])
+}
+
+fn allows_zone(selection: &NodeSelection<'_>, zone: &str) -> bool {
+    selection.allows(|condition| condition.label() != NodeLabel::Zone || condition.accepts(Some(zone)))
+}
+
+/// How many of `pods` the rules of an object allow in one zone.
+fn zone_limit(object: &Value, pods: usize, zones: usize) -> usize {
+    let spec = scheduling_spec(object);
+    let affinity = &spec["affinity"];
+    let operator_separates = affinity["podAntiAffinityType"] == "required"
+        && affinity["enablePodAntiAffinity"] != false
+        && has_topology(affinity, ZONE);
+    let terms = array_or_empty(&affinity["podAntiAffinity"][REQUIRED]);
+    if operator_separates || terms.iter().any(|term| has_topology(term, ZONE)) {
+        return 1;
+    }
+
+    let mut limit = pods;
+    for constraint in array_or_empty(&spec["topologySpreadConstraints"]) {
+        if has_topology(constraint, ZONE) && constraint["whenUnsatisfiable"] == "DoNotSchedule" {
+            let skew = constraint["maxSkew"].as_u64().unwrap_or(1) as usize;
+            // hagen chooses `minDomains` so that the emptiest zone counts as 0.
+            let emptiest = if constraint["minDomains"].is_null() {
+                pods.saturating_sub(skew) / zones.max(1)
+            } else {
+                0
+            };
+            limit = limit.min(emptiest + skew);
+        }
+    }
+    limit
+}

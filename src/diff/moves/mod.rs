@@ -1,0 +1,236 @@
+//! Finds the Redis nodes that an edit would separate from their data. `render` refuses such an edit, `diff` rates it,
+//! and both print the same lines of `layout`.
+
+mod detect;
+mod existing;
+mod remedy;
+mod site;
+
+use std::collections::BTreeMap;
+
+use super::kubernetes::whole_change;
+use super::{Change, ChangeKind, Difference, Risk, RiskRating};
+use crate::blueprint::Blueprint;
+use crate::blueprint::redis_layout::{LayoutEntry, ShardEntries};
+use crate::document::quote::yaml_string;
+use crate::path;
+use crate::render::ArtifactSet;
+use crate::state::{Deployed, Dump, State};
+use detect::NodeMove;
+use existing::ExistingNodes;
+use remedy::MoveRemedy;
+use site::PlannedRedis;
+
+/// The comments around the printed lines, by which a script can extract them.
+pub(crate) const LAYOUT_BEGIN: &str = "# begin layout";
+const LAYOUT_END: &str = "# end layout";
+
+pub(crate) const MOVE_HARM: &str =
+    "a node's data belongs to one shard, and its volume cannot follow it to another zone or name";
+
+/// The moves of all Redis datastores of a blueprint.
+pub(crate) struct RedisMoves<'a> {
+    blueprint: &'a Blueprint,
+    sites: Vec<MovedRedis<'a>>,
+}
+
+/// The moves of one Redis in one region.
+struct MovedRedis<'a> {
+    planned: PlannedRedis<'a>,
+    moves: Vec<NodeMove>,
+    remedy: MoveRemedy,
+}
+
+impl<'a> MovedRedis<'a> {
+    fn find(planned: &PlannedRedis<'a>, existing: &ExistingNodes) -> Option<Self> {
+        let layout = planned.layout_of(&planned.nodes);
+        let mut moves = detect::find_moved_nodes(planned, existing, &layout);
+        moves.extend(detect::find_renamed_nodes(planned, existing, &layout));
+        (!moves.is_empty()).then(|| Self {
+            planned: planned.clone(),
+            moves,
+            remedy: MoveRemedy::new(planned, existing),
+        })
+    }
+}
+
+impl<'a> RedisMoves<'a> {
+    /// Compares the blueprint with earlier output. `read` returns the earlier texts of a rendered file.
+    pub(crate) fn from_files(blueprint: &'a Blueprint, set: &ArtifactSet, read: impl Fn(&str) -> Vec<String>) -> Self {
+        let mut sites = Vec::new();
+        for planned in PlannedRedis::all(blueprint, set) {
+            let texts = read(&planned.path);
+            let mut sources = texts.iter().filter_map(|text| ExistingNodes::from_file(&planned, text));
+            sites.extend(sources.find_map(|existing| MovedRedis::find(&planned, &existing)));
+        }
+        Self { blueprint, sites }
+    }
+
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.sites.is_empty()
+    }
+
+    /// One indented line for each node.
+    pub(crate) fn describe(&self) -> String {
+        let mut lines = Vec::new();
+        for site in &self.sites {
+            let region = &site.planned.region.name;
+            for NodeMove { name, before, after } in &site.moves {
+                lines.push(format!("  {name} ({region}): {before} -> {after}"));
+            }
+        }
+        lines.join("\n")
+    }
+
+    /// Says what to change in the blueprint, and ends with the lines to add if there are any.
+    pub(crate) fn advice(&self) -> String {
+        let mut clauses = Vec::new();
+        let mut layouts: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for site in &self.sites {
+            let name = &site.planned.redis.name;
+            let region = &site.planned.region.name;
+            match &site.remedy {
+                MoveRemedy::Layout { shards, replaced } => {
+                    layouts.entry(name).or_default().extend(region_lines(region, shards));
+                    if !replaced.is_empty() {
+                        clauses.push(format!(
+                            "{region} no longer lists the zone of {}, so the lines below name new nodes as replacements",
+                            replaced.join(", ")
+                        ));
+                    }
+                }
+                MoveRemedy::RemoveHosts(hosts) => clauses.push(format!(
+                    "only the highest shards and surplus replicas can leave, so remove {} from `redis.{name}.hosts`, \
+                     and keep the hosts of the other nodes",
+                    hosts.join(", ")
+                )),
+                MoveRemedy::KeepTopology => clauses.push(format!(
+                    "keep `redis.{name}.topology`, or add a Redis with another name and copy the keys"
+                )),
+            }
+        }
+
+        clauses.dedup();
+        if !layouts.is_empty() {
+            clauses.push(format!(
+                "to keep the nodes in place, merge these lines into the blueprint, or into the overlay that sets \
+                 `layout`:\n{}",
+                self.layout_patch(layouts)
+            ));
+        }
+        clauses.join("; ")
+    }
+
+    /// Nests the lines of each Redis as the blueprint does.
+    fn layout_patch(&self, layouts: BTreeMap<&str, Vec<String>>) -> String {
+        let stores = layouts
+            .into_iter()
+            .flat_map(|(name, regions)| nest_lines(name, nest_lines("layout", regions)));
+        let mut lines = nest_lines("redis", stores);
+        if let Some(environment) = &self.blueprint.environment {
+            lines = nest_lines("environments", nest_lines(environment, lines));
+        }
+        format!("{LAYOUT_BEGIN}\n{}\n{LAYOUT_END}", lines.join("\n"))
+    }
+}
+
+fn region_lines(region: &str, shards: &[ShardEntries]) -> Vec<String> {
+    let list = |entries: &ShardEntries| Vec::from_iter(entries.iter().map(entry_scalar)).join(", ");
+    nest_lines(region, shards.iter().map(|entries| format!("- [{}]", list(entries))))
+}
+
+fn entry_scalar(entry: &LayoutEntry) -> String {
+    match entry {
+        LayoutEntry::Pod { .. } => entry.to_string(),
+        // A host may be called `no` or `null`.
+        LayoutEntry::Host(name) => yaml_string(name),
+    }
+}
+
+fn nest_lines(key: &str, lines: impl IntoIterator<Item = String>) -> Vec<String> {
+    let mut nested = vec![format!("{}:", yaml_string(key))];
+    nested.extend(lines.into_iter().map(|line| format!("  {line}")));
+    nested
+}
+
+/// Reports moved nodes, and shards whose nodes are all replaced at once. `dumps` has the dumps of each region.
+pub(super) fn compare_nodes(
+    blueprint: &Blueprint,
+    set: &ArtifactSet,
+    state: &State,
+    dumps: &BTreeMap<String, Vec<&Dump>>,
+) -> Vec<Difference> {
+    let mut differences = Vec::new();
+    let mut sites = Vec::new();
+    for planned in PlannedRedis::all(blueprint, set) {
+        let dumps = dumps.get(&planned.region.name).into_iter().flatten();
+        let mut sources = Vec::from_iter(ExistingNodes::from_dump(&planned, dumps.flat_map(|dump| &dump.objects)));
+        sources.extend(
+            state
+                .deployed
+                .iter()
+                .filter_map(|source| read_source(&planned, set, source)),
+        );
+
+        match sources.iter().find_map(|existing| MovedRedis::find(&planned, existing)) {
+            Some(site) => sites.push(site),
+            None => differences.extend(
+                sources
+                    .iter()
+                    .find_map(|existing| rate_emptied_shards(&planned, existing)),
+            ),
+        }
+    }
+
+    let all = RedisMoves { blueprint, sites };
+    let rating = RiskRating::new(Risk::DataLoss, MOVE_HARM).by(format!("do not apply this output; {}", all.advice()));
+    for site in all.sites {
+        let changes = site.moves.into_iter().map(|moved| Change {
+            at: format!("nodes[{}]", moved.name),
+            before: Some(moved.before.into()),
+            after: Some(moved.after.into()),
+            ..whole_change(ChangeKind::Changed, rating.clone())
+        });
+        differences.push(placement_difference(&site.planned, changes.collect()));
+    }
+    differences
+}
+
+fn read_source(planned: &PlannedRedis<'_>, set: &ArtifactSet, source: &Deployed) -> Option<ExistingNodes> {
+    if let Deployed::Tree(tree) = source
+        && let Some((_, text)) = tree.files.get(&planned.path)
+        && *text != set.get(&planned.path)?.text
+    {
+        return ExistingNodes::from_file(planned, text);
+    }
+    if let Deployed::Layout(live) = source
+        && live.name.as_ref().is_none_or(|region| *region == planned.region.name)
+    {
+        return ExistingNodes::from_cluster(planned, live);
+    }
+    None
+}
+
+fn rate_emptied_shards(planned: &PlannedRedis<'_>, existing: &ExistingNodes) -> Option<Difference> {
+    let rating = RiskRating::new(Risk::DataLoss, "the shard keeps none of the nodes that have its data")
+        .by("replace one node of a shard at a time; if the shard has only one node, add a replica first");
+    let shards = detect::find_emptied_shards(existing, &planned.layout_of(&planned.nodes));
+    let changes = shards.iter().map(|shard| Change {
+        at: format!("shards[{shard}]"),
+        ..whole_change(ChangeKind::Changed, rating.clone())
+    });
+    (!shards.is_empty()).then(|| placement_difference(planned, changes.collect()))
+}
+
+fn placement_difference(planned: &PlannedRedis<'_>, changes: Vec<Change>) -> Difference {
+    Difference {
+        region: Some(planned.region.name.clone()),
+        artifact: planned.path.clone(),
+        subject: format!("Placement of redis.{}", planned.redis.name),
+        what: ChangeKind::Changed,
+        changes,
+        origin: Some(path!["redis", &planned.redis.name]),
+        moved_from: None,
+        hunks: Vec::new(),
+    }
+}
