@@ -5,6 +5,8 @@ use serde_json::{Map, Value};
 use super::settings::{SettingEdit, changed_login, is_listed, list_items, moved_address, plain_text};
 use super::syntax::{code_lines, group_by_name, insert_setting, parse_json};
 use crate::blueprint::credential::SettingOwner;
+use crate::blueprint::names;
+use crate::diff::redis_departures::departing_node;
 use crate::diff::{Risk, RiskRating};
 use crate::knowledge::quantities::redis_size;
 
@@ -23,7 +25,7 @@ const ADDRESSES: &str = "bind bind-source-addr port tls-port cluster-port cluste
 const LOGINS: &str = "tls-* protected-mode aclfile masteruser primaryuser user";
 
 /// Directives by name. Those of Sentinel form a group.
-pub(super) fn parse_config(text: &str) -> Option<Value> {
+pub(crate) fn parse_config(text: &str) -> Option<Value> {
     let mut settings = Value::Object(Map::new());
     for line in code_lines(text) {
         let mut words = crate::verify::redis::split_words(line)?;
@@ -34,6 +36,14 @@ pub(super) fn parse_config(text: &str) -> Option<Value> {
     }
     Some(settings)
 }
+
+/// The settings that [`affects_protection`] knows.
+pub(crate) const PROTECTIONS: [&str; 4] = [
+    "cluster-replica-no-failover",
+    "min-replicas-to-write",
+    "replica-priority",
+    "shutdown-on-sigterm",
+];
 
 /// Whether a running node's value must be shown although the setting is not rendered.
 pub(crate) fn affects_protection(name: &str, value: &str) -> bool {
@@ -142,7 +152,7 @@ fn keeps_snapshots(edit: &SettingEdit<'_>) -> Option<bool> {
     )
 }
 
-pub(super) fn rate_sentinel_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
+pub(crate) fn rate_sentinel_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let at_runtime = RiskRating::new(Risk::Reload, "this setting affects when the sentinels start a failover")
         .by("bootstrap.sh sets it on the running sentinels");
     let [before, after] = edit.texts();
@@ -181,19 +191,17 @@ pub(super) fn parse_layout(text: &str) -> Option<Value> {
 }
 
 pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
+    let with_command = |rating: RiskRating| rating.by(resharding_advice(edit));
     Some(match edit.path {
         ["cluster" | "region" | "sentinels"] => RiskRating::new(
             Risk::DataLoss,
             "the datastore gets another identity or topology, and starts without its keys",
         ),
-        ["shards", _] if edit.is_removed() => {
-            RiskRating::new(Risk::DataLoss, "the shard is removed together with its keys")
-                .by("move its slots first, with `redis-cli --cluster reshard`")
-        }
-        ["shards", _] | ["shards", _, "first" | "last"] => moved_slots(),
-        ["shards", _, "primary"] | ["nodes", _, "role"] => {
-            RiskRating::new(Risk::Failover, "the next failback makes another node the primary")
-        }
+        ["shards", _] | ["shards", _, "first" | "last"] => with_command(moved_slots()),
+        ["shards", _, "primary"] | ["nodes", _, "role"] => with_command(RiskRating::new(
+            Risk::Failover,
+            "the next failback makes another node the primary",
+        )),
         ["shards", _, "replicas"] if list_items(edit.after).is_empty() => {
             RiskRating::new(Risk::DataLoss, "the shard loses its last replica")
         }
@@ -201,12 +209,9 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             RiskRating::new(Risk::Reload, "other nodes replicate the shard")
         }
         ["nodes" | "sentinels", _] if edit.is_added() => {
-            RiskRating::new(Risk::Reload, "a new node joins the running Redis")
+            with_command(RiskRating::new(Risk::Reload, "a new node joins the running Redis"))
         }
-        ["nodes" | "sentinels", _] => RiskRating::new(
-            Risk::Failover,
-            "a node is removed, and it may be a primary or part of a quorum",
-        ),
+        ["nodes" | "sentinels", _] => with_command(departing_node()),
         ["nodes" | "sentinels", _, "host" | "port" | "bus"] => moved_address(),
         ["nodes" | "sentinels", _, "zone"] | ["survivesAnyZone" | "zoneLosses"] => {
             RiskRating::new(Risk::Metadata, "only the description of the layout changes")
@@ -215,10 +220,37 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     })
 }
 
+/// The one command that takes a running Redis from the old roles.json to the new one.
+fn resharding_advice(edit: &SettingEdit<'_>) -> String {
+    let cluster = plain_text(&edit.new["cluster"]);
+    let directory = format!("{}/redis/{cluster}", plain_text(&edit.new["region"]));
+    let declared = layout_addresses(edit.new);
+    let pod_domain = format!("-0.{}.", names::redis_nodes(&cluster));
+    if declared.iter().any(|address| address.contains(&pod_domain)) {
+        return format!("after the apply, run {directory}/roll.sh");
+    }
+
+    let mut words = vec![format!("{directory}/reshard.sh")];
+    // Under Sentinel the script drains nothing, so it needs no confirmation.
+    if edit.new.get("sentinels").is_none() {
+        let deployed = layout_addresses(edit.old);
+        let departing = deployed.iter().filter(|address| !declared.contains(address));
+        words.extend(departing.map(|address| format!("--remove {address}")));
+    }
+    format!("install the files, then run `{}`", words.join(" "))
+}
+
+fn layout_addresses(layout: &Value) -> Vec<String> {
+    let nodes = layout["nodes"].as_object().into_iter().flat_map(Map::values);
+    nodes
+        .map(|node| format!("{}:{}", plain_text(&node["host"]), node["port"]))
+        .collect()
+}
+
 pub(crate) fn moved_slots() -> RiskRating {
     RiskRating::new(
         Risk::BriefOutage,
         "slots move: clients are redirected while their keys are copied",
     )
-    .by("run `redis-cli --cluster reshard`; bootstrap.sh does not change a cluster that has another layout")
+    .by("run roll.sh on Kubernetes, or reshard.sh on hosts")
 }

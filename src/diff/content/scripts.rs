@@ -36,16 +36,19 @@ const ROLES: [(ScriptRole, &str); 5] = [
     (
         ScriptRole::ByHand,
         "cloudnative-pg/move machines/pack patroni/hosts/hold patroni/hosts/hold-clients \
+         patroni/hosts/restart patroni/kubernetes/roll \
          patroni/hosts/promote patroni/hosts/recover patroni/hosts/start-over patroni/hosts/upgrade-major \
          patroni/kubernetes/recover patroni/kubernetes/switchover patroni/login patroni/subscriber redis/restore \
-         redis/roll redis/secrets redis/sentinel/restore runbooks/bucket",
+         redis/roll redis/secrets redis/sentinel/restore \
+         redis/extract redis/reshard redis/restore-all redis/sentinel/reshard runbooks/bucket",
     ),
     (
         ScriptRole::Helper,
         "cloudnative-pg/verify/verify dns/apply fence/fence kubernetes/release machines/install patroni/hosts/backup \
          patroni/hosts/backup-server patroni/hosts/first-boot patroni/hosts/keepalived patroni/hosts/router-check \
          patroni/hosts/verify-backup patroni/kubernetes/job-versions patroni/kubernetes/start \
-         patroni/kubernetes/verify patroni/subscribe redis/bootstrap redis/certificates redis/failback redis/handover \
+         patroni/kubernetes/verify patroni/settings patroni/subscribe \
+         redis/bootstrap redis/certificates redis/failback redis/handover \
          redis/probe redis/restart redis/start redis/sentinel/bootstrap redis/sentinel/failback \
          redis/sentinel/handover redis/sentinel/pod-start redis/sentinel/sentinel-start redis/sentinel/start",
     ),

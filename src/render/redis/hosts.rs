@@ -20,7 +20,7 @@ use crate::render::{ArtifactKind, Jobs};
 /// All files of a cluster on hosts in a region.
 pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mut Jobs<'_>) {
     let redis = site.redis;
-    let nodes = redis.nodes(site.region);
+    let nodes = site.blueprint.redis_nodes(redis, site.region);
     for node in &nodes {
         let files = secret_paths(redis, node);
         let conf = redis_conf(site.blueprint, redis, node, files);
@@ -86,6 +86,7 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mu
             );
         }
     }
+    super::roll::render_scripts(site, &script, Some(&first.config), jobs);
     super::upkeep::render_restart_script(site, &script, jobs);
     if redis.spec.tls.is_some() {
         site.push(
@@ -210,8 +211,9 @@ struct BackupUnit {
 fn render_backup(site: &RedisSite<'_>, spec: &RedisBackup, script: scripts::RedisScript, jobs: &mut Jobs<'_>) {
     let redis = site.redis;
     let name = Program::RedisBackup.unit(&redis.name);
-    let config = redis
-        .nodes(site.region)
+    let config = site
+        .blueprint
+        .redis_nodes(redis, site.region)
         .first()
         .map(|node| node.config.clone())
         .unwrap_or_default();
@@ -343,7 +345,12 @@ fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout, nodes: &[Node]) ->
         failover: redis.failover_bound().to_string(),
         persisted: restart_delay(redis).is_none(),
         majority: majority(layout.sentinels.len()),
-        sentinels: redis.sentinels(site.region).into_iter().map(sentinel_row).collect(),
+        sentinels: site
+            .blueprint
+            .redis_sentinels(redis, site.region)
+            .into_iter()
+            .map(sentinel_row)
+            .collect(),
         sentinel_unit: format!("{}.service", Program::Sentinel.unit(&redis.name)),
         node_timeout: redis.spec.node_timeout.to_string(),
         failover_timeout: redis

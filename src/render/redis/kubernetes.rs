@@ -17,6 +17,7 @@ use super::pods::{
     CERTIFICATES_DIR, HANDOVER_WAIT, RUN_DIR, RedisJobSpec, SCRIPTS_DIR, SECRETS_DIR, USER, instance_name, job_pod,
     node_volumes, scripts_name,
 };
+use super::roll::{self, RedisNodeRevision, RedisRollScript};
 use super::scripts::{RedisScript, script_context};
 use super::settings::{
     MONITOR_USER, NodeSecretPaths, RedisConf, RedisTlsFiles, SECRETS_FILE, redis_conf, restart_delay, tls_files,
@@ -107,6 +108,8 @@ struct NodeContext {
     shard_selector: ObjectLabels,
     volumes: Vec<Value>,
     digest: String,
+    /// See [`rendered_digest`].
+    rendered: String,
 }
 
 /// The budget of one shard.
@@ -171,7 +174,7 @@ struct PodScript {
 /// All files of a cluster on Kubernetes in a region.
 pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mut Jobs<'_>) {
     let redis = site.redis;
-    let nodes = redis.nodes(site.region);
+    let nodes = site.blueprint.redis_nodes(redis, site.region);
     let certificates = tls_files(redis, CERTIFICATES_DIR);
     let password_file = format!("{SECRETS_DIR}/{}", redis.operator.key);
     let uses_sentinel = redis.spec.is_sentinel();
@@ -236,7 +239,13 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mu
             &backup::backup_script(site, spec, script),
         );
     }
-    site.push(jobs, "roll.sh", ArtifactKind::Shell, "redis/roll.sh.tera", &own);
+    let roll_script = roll_context(redis, &own, &context);
+    site.push(jobs, "roll.sh", ArtifactKind::Shell, "redis/roll.sh.tera", &roll_script);
+    if redis.spec.backup.is_some() {
+        let template = "redis/restore-all.sh.tera";
+        site.push(jobs, "restore-all.sh", ArtifactKind::Shell, template, &roll_script);
+    }
+    roll::render_scripts(site, &own.script, None, jobs);
     if redis.spec.auth.enabled {
         site.push(
             jobs,
@@ -248,6 +257,28 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mu
     }
     let page = either("redis/kubernetes.md.tera", "redis/sentinel/kubernetes.md.tera");
     site.render_pages(jobs, page, &page::readme_context(site, layout));
+}
+
+fn roll_context<'a>(redis: &Redis, script: &'a PodScript, objects: &'a RedisObjects) -> RedisRollScript<'a, PodScript> {
+    let revisions = objects.nodes.iter().map(|node| RedisNodeRevision {
+        name: &node.name,
+        rendered: &node.rendered,
+        configuration: &node.digest,
+    });
+    RedisRollScript {
+        script,
+        revisions: revisions.collect(),
+        selector: roll::selector_option(&objects.selector),
+        job_selector: roll::selector_option(&objects.job_selector),
+        scripts_name: &objects.scripts_name,
+        bootstrap: &objects.bootstrap,
+        storage: &objects.storage,
+        storage_class: objects.storage_class.as_deref().unwrap_or_default(),
+        memory: &objects.memory,
+        grace: objects.grace,
+        list_nodes: format!("{} cluster nodes", super::local_client(redis)),
+        count_keys: format!("{} dbsize", super::local_client(redis)),
+    }
 }
 
 fn secret_paths(redis: &Redis, certificates: &Option<RedisTlsFiles>) -> NodeSecretPaths {
@@ -311,7 +342,7 @@ fn objects_context(
     let backup = spec.backup.as_ref().map(|b| backup_context(site, b));
     let traffic = |kind| site.plan.traffic_of(&path!["redis", &redis.name], kind);
     let bootstrap_pod = job_pod(site, &RedisJobSpec::for_nodes(redis, "bootstrap.sh", "OnFailure"));
-    RedisObjects {
+    let mut objects = RedisObjects {
         name: instance.clone(),
         cluster: redis.name.clone(),
         namespace: blueprint.namespace.clone(),
@@ -367,7 +398,28 @@ fn objects_context(
         backup,
         selector,
         job_selector,
+    };
+    let digests: Vec<String> = objects
+        .nodes
+        .iter()
+        .map(|node| rendered_digest(&objects, node))
+        .collect();
+    for (node, digest) in objects.nodes.iter_mut().zip(digests) {
+        node.rendered = digest;
     }
+    objects
+}
+
+/// Identifies the pod template of a node. The part after the dot covers the values that roll.sh sets by itself if the
+/// API server has refused the StatefulSet for its larger volume. The part before the dot covers all other values.
+fn rendered_digest(objects: &RedisObjects, node: &NodeContext) -> String {
+    let needs_apply = short_digest(&(
+        (&objects.image, &objects.pull_secrets, &objects.priority_class),
+        (&objects.cpu, objects.port, &objects.peer, &objects.exporter),
+        (&node.labels, node.pinned, &node.volumes),
+    ));
+    let set_by_roll = short_digest(&(&node.digest, &objects.memory, objects.grace));
+    format!("{needs_apply}.{set_by_roll}")
 }
 
 /// A Job cannot be changed, so another content is another name, and applying the same again does nothing.
@@ -377,10 +429,11 @@ fn bootstrap_digest(pod: &Value, labels: &ObjectLabels, script: &RedisScript) ->
             SENTINEL_BOOTSTRAP,
             "redis/sentinel/common.sh.tera",
             "redis/common.sh.tera",
+            "redis/members.sh.tera",
         ]
         .as_slice()
     } else {
-        [BOOTSTRAP, "redis/common.sh.tera"].as_slice()
+        [BOOTSTRAP, "redis/common.sh.tera", "redis/members.sh.tera"].as_slice()
     };
     let own = |(path, _): &(&str, &str)| read.contains(path) || path.starts_with("shell/");
     short_digest(&(
@@ -460,6 +513,7 @@ fn node_contexts(
         selector: only(node),
         volumes: node_volumes(redis, node),
         shard_selector: shard_selector(selector, node.shard),
+        rendered: String::new(),
         digest: if redis.spec.is_sentinel() {
             short_digest(&(settings, &starts, sentinel::digest_inputs(redis)))
         } else {

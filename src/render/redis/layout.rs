@@ -91,7 +91,7 @@ pub(super) struct ZoneLossRow {
 
 /// The layout of a cluster in a region.
 pub(super) fn build_layout(blueprint: &Blueprint, redis: &Redis, region: &Region) -> RedisLayout {
-    let nodes = redis.nodes(region);
+    let nodes = blueprint.redis_nodes(redis, region);
     let shards = redis.spec.shards();
     let losses = zone_losses(&nodes, &region.spec.zones);
     let names = |shard: u32, primary: bool| {
@@ -114,7 +114,7 @@ pub(super) fn build_layout(blueprint: &Blueprint, redis: &Redis, region: &Region
             replicas: names(number, false).collect(),
         }
     };
-    let sentinels = redis.sentinels(region);
+    let sentinels = blueprint.redis_sentinels(redis, region);
     if redis.spec.is_sentinel() {
         let losses: Vec<ZoneLossRow> = region
             .spec

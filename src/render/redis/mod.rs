@@ -10,6 +10,7 @@ mod kubernetes;
 mod layout;
 mod page;
 mod pods;
+mod roll;
 mod scripts;
 mod secrets;
 mod sentinel;
@@ -70,6 +71,11 @@ fn redis_sites<'a>(plan: &'a Plan<'a>) -> impl Iterator<Item = RedisSite<'a>> {
 
 /// A shell command that succeeds only in the container of a primary.
 pub(super) fn is_primary_command(redis: &Redis) -> String {
+    format!("{} info replication | grep -q ^role:master", local_client(redis))
+}
+
+/// The start of a shell command that asks the node in its own container, as the operator.
+fn local_client(redis: &Redis) -> String {
     let mut command = format!("timeout 3 redis-cli -p {}", redis.spec.ports.redis);
     if redis.spec.auth.enabled {
         let secrets = pods::SECRETS_DIR;
@@ -81,7 +87,7 @@ pub(super) fn is_primary_command(redis: &Redis) -> String {
         let at = pods::CERTIFICATES_DIR;
         command = format!("{command} --tls --cacert {at}/ca.crt --cert {at}/tls.crt --key {at}/tls.key");
     }
-    format!("{command} info replication | grep -q ^role:master")
+    command
 }
 
 /// The layout, for people and for programs.

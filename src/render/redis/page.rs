@@ -91,8 +91,9 @@ pub(super) fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout) -> Redi
         // Any node will do: the script queries all of them.
         first: layout.nodes.first().map(|node| node.name.clone()).unwrap_or_default(),
         scripts: SCRIPTS_DIR,
-        data: redis
-            .nodes(site.region)
+        data: site
+            .blueprint
+            .redis_nodes(redis, site.region)
             .first()
             .map(|node| node.data.clone())
             .unwrap_or_default(),

@@ -145,8 +145,8 @@ struct NodeDataDir {
 /// The files of the nodes' starts, of every sentinel, and the scripts.
 pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, script: &RedisScript, jobs: &mut Jobs<'_>) {
     let redis = site.redis;
-    let nodes = redis.nodes(site.region);
-    let sentinels = redis.sentinels(site.region);
+    let nodes = site.blueprint.redis_nodes(redis, site.region);
+    let sentinels = site.blueprint.redis_sentinels(redis, site.region);
     for node in &nodes {
         let start = start_context(
             site,
@@ -220,7 +220,7 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, script: &
 /// The parts of the ConfigMap of a node's pod, but for redis.conf: how it starts, and its sentinel.
 pub(super) fn render_parts(site: &RedisSite<'_>, layout: &RedisLayout, node: &Node, jobs: &mut Jobs<'_>) {
     let redis = site.redis;
-    let sentinels = redis.sentinels(site.region);
+    let sentinels = site.blueprint.redis_sentinels(redis, site.region);
     let start = start_context(site, node, &sentinels, SentinelSecretPaths::for_pod(redis));
     jobs.part(part_name(&node.name, "start.sh"), POD_START, &start);
     let Some(sentinel) = sentinels.iter().find(|sentinel| sentinel.name == node.name) else {

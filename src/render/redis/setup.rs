@@ -21,9 +21,9 @@ const EXPORTER: &str = "prometheus-redis-exporter";
 /// The setup of a store in a region. The declared primaries come first.
 pub(super) fn store_setup<'a>(site: &RedisSite<'a>) -> StoreSetup<'a> {
     let redis = site.redis;
-    let nodes = redis.nodes(site.region);
+    let nodes = site.blueprint.redis_nodes(redis, site.region);
     let mut hosts: Vec<HostSetup> = nodes.iter().map(|node| node_setup(site, node)).collect();
-    for sentinel in redis.sentinels(site.region) {
+    for sentinel in site.blueprint.redis_sentinels(redis, site.region) {
         let at = hosts
             .iter()
             .position(|host| host.name == sentinel.name && host.config == sentinel.config);

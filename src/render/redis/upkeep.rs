@@ -77,7 +77,7 @@ pub(in crate::render) fn render_pages(assessed: &Assessed<'_>, jobs: &mut Jobs<'
             .filter(|region_plan| redis.in_region(region_plan.region))
         {
             let spec = &redis.spec;
-            let nodes = redis.nodes(region_plan.region);
+            let nodes = blueprint.redis_nodes(redis, region_plan.region);
             let Some(first) = nodes.first() else { continue };
             let certificates = spec
                 .tls
