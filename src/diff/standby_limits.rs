@@ -34,8 +34,8 @@ pub(super) fn add_order(blueprint: &Blueprint, difference: &mut Difference) {
     let Some((cluster, region)) = cluster.zip(region) else {
         return;
     };
-    // Within one region, the operator keeps the order itself.
-    if !cluster.has_standbys(region) || cluster.uses_cnpg() && cluster.standby_regions().is_empty() {
+    // Within one region, the operator or the rendered script keeps the order itself.
+    if !cluster.has_standbys(region) || cluster.standby_regions().is_empty() {
         return;
     }
     let moves: Vec<_> = difference
@@ -95,16 +95,10 @@ fn moved_limits(cluster: &Postgres, change: &Change) -> Vec<(&'static str, Order
 fn ordering_advice(cluster: &Postgres, moves: &[(&str, Ordering)]) -> Option<String> {
     let standbys = cluster.standby_regions().join(", ");
     let primary = &cluster.primary_region;
-    let regions = (!standbys.is_empty()).then(|| {
-        [
-            format!("change the standby regions ({standbys}) first, and {primary} when they have restarted"),
-            format!("change the primary region ({primary}) first, and {standbys} when it has restarted"),
-        ]
-    });
-    let members = (!cluster.uses_cnpg()).then_some([
-        "restart the replicas before their leader",
-        "restart the leader in place before its replicas",
-    ]);
+    let orders = [
+        format!("change the standby regions ({standbys}) first, and {primary} when they have restarted"),
+        format!("change the primary region ({primary}) first, and {standbys} when it has restarted"),
+    ];
     let mut steps = Vec::new();
     for (at, (verb, direction)) in [("raise", Ordering::Greater), ("lower", Ordering::Less)]
         .into_iter()
@@ -115,12 +109,7 @@ fn ordering_advice(cluster: &Postgres, moves: &[(&str, Ordering)]) -> Option<Str
             .filter(|(_, moved)| *moved == direction)
             .map(|(name, _)| *name)
             .collect();
-        let order: Vec<_> = regions
-            .iter()
-            .map(|orders| orders[at].as_str())
-            .chain(members.map(|orders| orders[at]))
-            .collect();
-        steps.extend((!names.is_empty()).then(|| format!("to {verb} {}, {}", names.join(" and "), order.join("; "))));
+        steps.extend((!names.is_empty()).then(|| format!("to {verb} {}, {}", names.join(" and "), orders[at])));
     }
     let split = if steps.len() > 1 {
         "split this into two changes: "

@@ -55,7 +55,8 @@ impl Syntax {
             "redis" => Self::Redis,
             "cfg" => Self::Haproxy,
             "service" | "timer" | "slice" => Self::Systemd,
-            "sh" => Self::Shell,
+            // Scripts include the Python programs, and an included template must have the same syntax.
+            "sh" | "py" => Self::Shell,
             "md" => Self::Markdown,
             "txt" => Self::Text,
             "tf" => Self::Terraform,

@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-use super::subject::ChangedField;
+use super::containers::rate_template_field;
+use super::subject::{ChangedField, StorePart};
 use super::workloads::{self, immutable};
 use super::{addresses, backups, balancers, cloudnative, config_maps, exposure, protection};
 use crate::diff::{Risk, RiskRating};
@@ -16,6 +17,7 @@ pub(super) fn rate_field(field: &ChangedField<'_>) -> RiskRating {
     let rating = match (field.subject.kind, field.keys) {
         (_, ["metadata", keys @ ..]) => rate_metadata(field, keys),
         _ if field.subject.is_cnpg() => cloudnative::rate_operator_field(field),
+        ("Deployment", _) if field.subject.part == Some(StorePart::Settings) => rate_settings_pod(field),
         ("Deployment" | "StatefulSet" | "DaemonSet", _) => workloads::rate_workload_field(field),
         ("Job" | "CronJob", _) => workloads::rate_job_field(field),
         ("ConfigMap", _) => config_maps::rate_config_field(field),
@@ -26,6 +28,16 @@ pub(super) fn rate_field(field: &ChangedField<'_>) -> RiskRating {
         _ => rate_supporting_field(field),
     };
     rating.unwrap_or_else(|| field.unrated())
+}
+
+/// No client uses this pod. The settings that it merges are rated in the members' ConfigMap.
+fn rate_settings_pod(field: &ChangedField<'_>) -> Option<RiskRating> {
+    let harmless = RiskRating::new(Risk::Reload, "this affects only the pod that merges Patroni's settings");
+    match field.keys {
+        ["spec", "replicas"] => Some(harmless),
+        ["spec", "template", keys @ ..] => rate_template_field(field, keys, harmless),
+        _ => workloads::rate_workload_field(field),
+    }
 }
 
 fn rate_metadata(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRating> {
@@ -87,6 +99,9 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         {
             reload("the permissions of its holders change immediately")
         }
+        ("Role", _) if subject.part == Some(StorePart::Postgres) && follows_members(field) => {
+            reload("Patroni may label the pods of the members that the cluster now has")
+        }
         ("PodDisruptionBudget", _) => reload("the change applies to the next eviction"),
         ("HorizontalPodAutoscaler" | "ScaledObject", _) => reload("the autoscaler may start or stop pods"),
         ("ValidatingAdmissionPolicy" | "ValidatingAdmissionPolicyBinding", _) => {
@@ -120,6 +135,24 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         }
         _ => return None,
     })
+}
+
+/// Whether Patroni's Role changes only in the pods that it names, and still names each pod of its StatefulSet.
+fn follows_members(field: &ChangedField<'_>) -> bool {
+    let name = field.subject.name;
+    let mut objects = field.region.new.iter();
+    let set = objects.find(|object| object["kind"] == "StatefulSet" && object["metadata"]["name"] == name);
+    let Some(members) = set.and_then(|set| set["spec"]["replicas"].as_u64()) else {
+        return false;
+    };
+
+    let mut expected = array_or_empty(&field.old["rules"]).to_vec();
+    for rule in &mut expected {
+        if rule["resources"][0] == "pods" && rule["resourceNames"].is_array() {
+            rule["resourceNames"] = (0..members).map(|at| format!("{name}-{at}")).collect();
+        }
+    }
+    expected == array_or_empty(&field.new["rules"])
 }
 
 fn secret_type(external_secret: &Value) -> &str {

@@ -3,6 +3,7 @@
 use super::backups;
 use super::containers::rate_template_field;
 use super::subject::{ChangedField, RiskSubject, StorePart};
+use crate::diff::finishing::{KUSTOMIZATION, PATRONI_ROLL, REDIS_ROLL};
 use crate::diff::{Risk, RiskRating};
 use crate::knowledge::quantities::kubernetes_quantity;
 
@@ -20,17 +21,18 @@ pub(super) fn restart_rating(subject: RiskSubject<'_>) -> RiskRating {
         ),
         (true, Some(StorePart::Postgres)) => RiskRating::new(
             Risk::BriefOutage,
-            "you must restart the members by hand, and the primary has to move once",
+            "the apply restarts no member; they get the change with new pods, and the primary has to move once",
         )
-        .by(
-            "follow \"Roll a change\" in REGION/patroni/CLUSTER/README.md: restart the replicas, switch over, \
-             then restart the old primary",
-        ),
+        .by(format!(
+            "after the apply, run `{PATRONI_ROLL}`, which restarts the replicas before the primary"
+        )),
         (true, Some(StorePart::Redis)) => RiskRating::new(
             Risk::BriefOutage,
-            "you must restart the nodes by hand, and each primary has to move once",
+            "the apply restarts no node; they get the change with new pods, and each primary has to move once",
         )
-        .by("run REGION/redis/CLUSTER/roll.sh, which restarts replicas before primaries"),
+        .by(format!(
+            "after the apply, run `{REDIS_ROLL}`, which restarts replicas before primaries"
+        )),
         (true, _) => RiskRating::new(Risk::RollingRestart, "a pod gets the change only when you delete it")
             .by("delete its pods one at a time"),
     }
@@ -76,8 +78,15 @@ pub(super) fn rate_replicas(field: &ChangedField<'_>) -> Option<RiskRating> {
     let subject = field.subject;
     let old = field.before.as_u64()?;
     let new = field.after.as_u64()?;
+    let is_patroni = subject.kind == "StatefulSet" && subject.part == Some(StorePart::Postgres);
     Some(match subject.kind {
         _ if new == 0 => RiskRating::new(Risk::Outage, "every pod is stopped"),
+        _ if is_patroni && old > 0 => rate_member_count(old, new),
+        _ if subject.part == Some(StorePart::Etcd) && old > 0 && new > 2 * old => RiskRating::new(
+            Risk::DataLoss,
+            "the added pods have a quorum of their own and form a second etcd, which can elect a second primary",
+        )
+        .by("keep `consensus.members`"),
         _ if subject.holds_data() && new == 1 && old > 1 => RiskRating::new(
             Risk::DataLoss,
             "the last standby is removed, so the current data is on only one volume",
@@ -88,7 +97,7 @@ pub(super) fn rate_replicas(field: &ChangedField<'_>) -> Option<RiskRating> {
             "etcd does not adjust its membership to the number of pods; if it loses its quorum, PostgreSQL may stop \
              writing",
         )
-        .by("add or remove one member at a time with `etcdctl member`"),
+        .by("keep `consensus.members`"),
         "StatefulSet" if new < old => RiskRating::new(
             Risk::Failover,
             "the last pods are removed, and one of them may be the primary",
@@ -102,6 +111,64 @@ pub(super) fn rate_replicas(field: &ChangedField<'_>) -> Option<RiskRating> {
     })
 }
 
+/// Rates the number of Patroni's members. The apply stops the last pods at once, whatever their roles are.
+fn rate_member_count(old: u64, new: u64) -> RiskRating {
+    let finish = format!("after the apply, run `{PATRONI_ROLL}`");
+    if new > old {
+        return RiskRating::new(Risk::Reload, "the new members copy the database")
+            .by(format!("{finish}, which waits until they stream"));
+    }
+
+    let rating = if new == 1 {
+        RiskRating::new(
+            Risk::DataLoss,
+            "the last standby is removed, so the current data is on only one volume",
+        )
+    } else if old - new > 1 {
+        RiskRating::new(
+            Risk::Outage,
+            "the last pods stop together; if they include the primary and its synchronous standby, Patroni elects \
+             nobody, and writes stop until roll.sh promotes a member",
+        )
+    } else {
+        RiskRating::new(Risk::Failover, "the last pod is removed, and it may be the primary")
+    };
+    rating.by(format!(
+        "{finish}; to avoid a failover, switch over to a member that stays before you apply"
+    ))
+}
+
+/// Rates a larger volume of a datastore that has a roll.sh.
+fn rate_grown_volume(field: &ChangedField<'_>) -> Option<RiskRating> {
+    let changes_pods = ["template", "replicas"]
+        .iter()
+        .any(|key| field.old["spec"][key] != field.new["spec"][key]);
+    let command = match field.subject.part? {
+        StorePart::Postgres | StorePart::Etcd if changes_pods => format!("{PATRONI_ROLL} --apply {KUSTOMIZATION}"),
+        StorePart::Postgres | StorePart::Etcd => PATRONI_ROLL.to_owned(),
+        StorePart::Redis => REDIS_ROLL.to_owned(),
+        StorePart::Proxy
+        | StorePart::Backup
+        | StorePart::Snapshot
+        | StorePart::RestoreTest
+        | StorePart::Upkeep
+        | StorePart::Settings => {
+            return None;
+        }
+    };
+    let rest = if changes_pods {
+        ". Its other changes need a second apply, from your own kustomization if you have one"
+    } else {
+        ""
+    };
+
+    let why = "the API server refuses the apply of this StatefulSet, and Flux then applies nothing. The data stays, \
+               and pods restart only if their storage cannot grow while in use";
+    Some(RiskRating::new(Risk::Recreate, why).by(format!(
+        "after the refused apply, run `{command}`, which grows the PVCs and replaces the StatefulSet{rest}"
+    )))
+}
+
 fn rate_claim_template(field: &ChangedField<'_>, keys: &[&str]) -> RiskRating {
     let orphan = orphan_advice(field.subject);
     match keys {
@@ -110,9 +177,14 @@ fn rate_claim_template(field: &ChangedField<'_>, keys: &[&str]) -> RiskRating {
             "the pods no longer get this volume, so they start without its data",
         ),
         ["spec", "resources", ..] if shrinks_volume(field) == Some(true) => shrink_rating(),
-        ["spec", "resources", ..] => immutable().by(format!(
-            "{orphan}; existing volumes keep their size, so expand each PVC"
-        )),
+        ["spec", "resources", ..] => rate_grown_volume(field).unwrap_or_else(|| {
+            immutable().by(format!(
+                "{orphan}; existing volumes keep their size, so expand each PVC"
+            ))
+        }),
+        ["spec", "storageClassName"] if field.subject.holds_data() => {
+            immutable().by("set the deployed class in the blueprint, because a volume cannot change its class")
+        }
         _ => immutable().by(format!("{orphan}; existing volumes stay as they are")),
     }
 }

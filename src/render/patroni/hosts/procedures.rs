@@ -15,6 +15,7 @@ use crate::plan::address::host_port;
 use crate::render::ArtifactKind;
 use crate::render::patroni::dcs;
 use crate::render::patroni::login::LoginScript;
+use crate::render::patroni::settings::SettingsScript;
 
 /// Template context shared by these scripts.
 #[derive(Serialize)]
@@ -82,6 +83,15 @@ struct PromoteArchives {
     reload: u64,
 }
 
+#[derive(Serialize)]
+struct PendingRestartScript {
+    #[serde(flatten)]
+    base: MemberScriptBase,
+    environment_file: String,
+    /// The seconds until every member has finished one loop.
+    settle: u64,
+}
+
 /// The scripts of a member.
 pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost, member: &Member) {
     let site = out.site;
@@ -93,12 +103,32 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         LoginScript::TEMPLATE,
         &LoginScript::new(site.cluster, &member.bin, &member.run, member.ports.postgres),
     );
+    let rests = context.members.iter().map(|peer| peer.rest.clone()).collect();
+    out.push_host_file(
+        host,
+        SettingsScript::FILE,
+        ArtifactKind::Shell,
+        SettingsScript::TEMPLATE,
+        &SettingsScript::new(&member.config, Some(site.env_file(host)), rests),
+    );
     out.push_host_file(
         host,
         "start-over.sh",
         ArtifactKind::Shell,
         "patroni/hosts/start-over.sh.tera",
         &context,
+    );
+    let restart = PendingRestartScript {
+        base: base_context(site, member),
+        environment_file: site.env_file(host),
+        settle: site.cluster.spec.failover.loop_wait.secs() + 2,
+    };
+    out.push_host_file(
+        host,
+        "restart.sh",
+        ArtifactKind::Shell,
+        "patroni/hosts/restart.sh.tera",
+        &restart,
     );
     if site.role == PostgresRole::Standby {
         let context = promote_context(site, member);

@@ -1,8 +1,9 @@
 //! The etcd of a cluster: one member a zone, each with its volume.
 
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use super::roll::RolledSet;
 use super::site::{self, PatroniPart, PatroniPodSite, TLS_DIR, env_from_field, read_only_mount, volume_mount};
 use crate::blueprint::units::Bytes;
 use crate::blueprint::{names, raw};
@@ -32,18 +33,19 @@ struct EtcdObjects {
 }
 
 /// Renders nothing if Patroni uses the Kubernetes API as its DCS.
-pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
+pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) -> Option<RolledSet> {
     let consensus = &site.cluster.spec.consensus;
     if !site.has_etcd() {
-        return;
+        return None;
     }
-    let Some(image) = &consensus.image else { return };
+    let image = consensus.image.as_ref()?;
     let etcd = names::postgres_etcd(&site.cluster.name);
     let ports = consensus.ports;
     let default = raw::Storage {
         size: Bytes::new(4 << 30),
         class: None,
     };
+    let storage = consensus.storage.as_ref().unwrap_or(&default);
     let mut mounts = vec![volume_mount("data", DATA)];
     let mut volumes = Vec::new();
     if let Some(secret) = site.tls_secret() {
@@ -62,17 +64,28 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         mounts,
         volumes,
         spread: site.volume_bound_spread(PatroniPart::Consensus),
-        claim: site::claim_spec(consensus.storage.as_ref().unwrap_or(&default)),
+        claim: site::claim_spec(storage),
         policy,
         monitor: site.pod_monitor(&etcd, PatroniPart::Consensus, &[("metrics", false)]),
         etcd,
     };
+    let pod = json!([context.image, context.command, context.volumes, context.spread]);
+    let set = RolledSet::new(
+        site,
+        PatroniPart::Consensus,
+        &context.etcd,
+        context.replicas,
+        storage,
+        &pod,
+    );
     site.push(
         jobs,
         PatroniPart::Consensus,
         "patroni/kubernetes/etcd.yaml.tera",
         context,
     );
+    set.annotate(jobs);
+    Some(set)
 }
 
 /// The TLS flags of etcdctl, if TLS is enabled.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::roll::{self, RolledSet};
 use super::site::{
     self, BACKUP_TLS_DIR, KEYS_DIR, NoVariables, PatroniPart, PatroniPodSite, Reload, SOCKET_DIR, TLS_DIR,
     env_from_field, env_value, read_only_mount, volume_mount,
@@ -54,6 +55,26 @@ struct PatroniMemberObjects {
     monitor: Option<Value>,
 }
 
+impl PatroniMemberObjects {
+    /// The values that go into the pod template.
+    fn pod_values(&self) -> Value {
+        json!([
+            self.subscription,
+            self.pod_labels,
+            self.token,
+            self.spread,
+            self.image,
+            self.command,
+            self.patroni_env,
+            self.probes,
+            self.resources,
+            self.mounts,
+            self.sidecars,
+            self.volumes,
+        ])
+    }
+}
+
 #[derive(Serialize)]
 struct ApiConsensus {
     config_maps: Vec<String>,
@@ -91,6 +112,10 @@ struct MemberStartScript {
     versions: Vec<MinVersion>,
     /// The program that creates an empty database, if an archive must be asked first.
     initdb: Option<String>,
+    /// The major version of PostgreSQL.
+    major: u32,
+    bin: String,
+    data: String,
 }
 
 #[derive(Serialize)]
@@ -119,10 +144,10 @@ struct Sidecar {
 }
 
 /// The file of the members.
-pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
+pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) -> Option<RolledSet> {
     let spec = &site.cluster.spec;
-    let Some(image) = &spec.image else { return };
-    let Some(storage) = &spec.storage else { return };
+    let image = spec.image.as_ref()?;
+    let storage = spec.storage.as_ref()?;
     let sidecars = sidecar_containers(site, jobs, image);
     let mut metrics = vec![("patroni", spec.tls.is_some())];
     metrics.extend(
@@ -175,6 +200,15 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         policy: site.network_policy(&site.object, PatroniPart::Database),
         monitor: site.pod_monitor(&site.object, PatroniPart::Database, &metrics),
     };
+    let pod = context.pod_values();
+    let set = RolledSet::new(
+        site,
+        PatroniPart::Database,
+        &site.object,
+        context.replicas,
+        storage,
+        &pod,
+    );
     site.push(
         jobs,
         PatroniPart::Database,
@@ -195,6 +229,9 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         &MemberStartScript {
             versions: needed,
             initdb,
+            major: spec.version,
+            bin: site.bin_dir(),
+            data: site.data_dir(),
         },
     );
     let login = LoginScript::new(site.cluster, &site.bin_dir(), SOCKET_DIR, spec.ports.postgres);
@@ -203,6 +240,11 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         jobs.part("subscribe.sh", Subscriber::SUBSCRIBE, &scripts);
         jobs.part("subscriber.sh", Subscriber::STEPS, &scripts);
     }
+
+    // An annotation renders the file, so it must follow the file's parts.
+    set.annotate(jobs);
+    roll::annotate_config(site, jobs);
+    Some(set)
 }
 
 /// Whether other regions subscribe to this one.

@@ -12,7 +12,9 @@ mod page;
 mod patroni;
 mod pool;
 mod recover;
+mod roll;
 mod router;
+mod settings;
 mod site;
 mod switchover;
 
@@ -28,13 +30,17 @@ pub(crate) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             let Some(site) = PatroniPodSite::new(blueprint, cluster, region_plan) else {
                 continue;
             };
-            members::render_file(&site, jobs);
-            etcd::render_file(&site, jobs);
+            let members = members::render_file(&site, jobs);
+            settings::render_file(&site, jobs);
+            let etcd = etcd::render_file(&site, jobs);
             router::render_file(&site, jobs);
             pool::render_file(&site, jobs);
             backup::render_file(&site, jobs);
             recover::render_files(&site, jobs);
             switchover::render_script(&site, jobs);
+            if let Some(members) = members {
+                roll::render_script(&site, jobs, members, etcd);
+            }
             page::render_readme(&site, jobs);
         }
     }

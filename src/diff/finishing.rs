@@ -1,0 +1,89 @@
+//! Names the script that finishes a change after the apply. The rules for single fields know neither the region nor
+//! the datastore, so their advice has a placeholder for its path.
+
+use super::{Change, Difference, Risk};
+use crate::blueprint::raw::Replication;
+use crate::blueprint::{Blueprint, Postgres};
+use crate::path;
+use crate::render::ArtifactSet;
+
+pub(super) const PATRONI_ROLL: &str = "REGION/patroni/CLUSTER/roll.sh";
+pub(super) const REDIS_ROLL: &str = "REGION/redis/CLUSTER/roll.sh";
+pub(super) const KUSTOMIZATION: &str = "REGION/kubernetes";
+
+/// Completes the advice for the changes to a datastore.
+pub(super) fn name_scripts(blueprint: &Blueprint, set: &ArtifactSet, difference: &mut Difference) {
+    let Some((origin, region)) = difference.origin.as_ref().zip(difference.region.as_deref()) else {
+        return;
+    };
+    let mut clusters = blueprint.postgres.iter();
+    let postgres = clusters.find(|cluster| origin.starts_with(&path!["postgres", &cluster.name]));
+    let mut caches = blueprint.redis.iter();
+    let redis = caches.find(|redis| origin.starts_with(&path!["redis", &redis.name]));
+
+    for change in &mut difference.changes {
+        if let Some(cluster) = postgres {
+            let script = format!("{region}/patroni/{}/roll.sh", cluster.name);
+            if set.contains_key(&script) {
+                advise_roll(cluster, change);
+                fill_in(change, PATRONI_ROLL, &script);
+            } else if let Some(script) = host_script(blueprint, cluster, region) {
+                fill_in(change, PATRONI_ROLL, &format!("sudo {script}"));
+            }
+        }
+        if let Some(redis) = redis {
+            fill_in(change, REDIS_ROLL, &format!("{region}/redis/{}/roll.sh", redis.name));
+        }
+        fill_in(change, KUSTOMIZATION, &format!("{region}/kubernetes"));
+    }
+}
+
+fn advise_roll(cluster: &Postgres, change: &mut Change) {
+    if !change.graded.is_rated() {
+        return;
+    }
+
+    if is_sender_limit(change) && change.graded.risk < Risk::BriefOutage {
+        change.graded.risk = Risk::BriefOutage;
+        change.graded.why = "the old limit applies until the members restart, which needs one switchover".into();
+    } else if is_local_setting(change) && change.graded.risk == Risk::Reload {
+        let advice = format!("after the apply, run `{PATRONI_ROLL}`, which reloads the file");
+        change.graded.set_how(advice);
+    }
+
+    let replaces_pods = change.at.starts_with("spec.template.") && change.graded.risk == Risk::BriefOutage;
+    if replaces_pods && !can_spare_a_member(cluster) {
+        change.graded.risk = Risk::Outage;
+        change.graded.why = "the cluster cannot spare a member, so writes stop until each new pod has started".into();
+    }
+}
+
+/// In the strict mode, commits wait while the only standby is away.
+fn can_spare_a_member(cluster: &Postgres) -> bool {
+    let is_strict = cluster.spec.replication == Replication::SynchronousStrict;
+    cluster.spec.member_count() > 1 + u32::from(is_strict)
+}
+
+/// A cluster can work with the old values of these limits, but roll.sh finishes every pending restart.
+fn is_sender_limit(change: &Change) -> bool {
+    let parameter = change.at.split_once("postgresql.parameters.");
+    matches!(parameter, Some((_, "max_wal_senders" | "max_replication_slots")))
+}
+
+/// Whether it changes a part of patroni.yml that each member reads for itself.
+fn is_local_setting(change: &Change) -> bool {
+    let setting = change.at.split_once("patroni.yml");
+    setting.is_some_and(|(_, path)| !path.contains(".bootstrap"))
+}
+
+/// Where restart.sh is installed, if the cluster runs on hosts.
+fn host_script(blueprint: &Blueprint, cluster: &Postgres, region: &str) -> Option<String> {
+    let members = cluster.members(blueprint.region(region)?);
+    Some(format!("{}/restart.sh", members.first()?.config))
+}
+
+fn fill_in(change: &mut Change, placeholder: &str, path: &str) {
+    if let Some(how) = change.graded.how.as_mut().filter(|how| how.contains(placeholder)) {
+        *how = how.replace(placeholder, path).into();
+    }
+}
