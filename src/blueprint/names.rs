@@ -53,6 +53,12 @@ pub fn postgres_etcd(name: &str) -> String {
 pub fn postgres_router(name: &str) -> String {
     format!("postgres-{name}-router")
 }
+/// The Deployment that merges changed settings into a running Patroni cluster.
+pub(crate) fn postgres_settings(name: &str) -> String {
+    format!("postgres-{name}-settings")
+}
+/// The labels [`COMPONENT`] and [`NAME`] of that Deployment and of its pod.
+pub(crate) const SETTINGS_LABELS: (&str, &str) = ("settings", "patroni-settings");
 /// The Service that leads other regions to the primary of a PostgreSQL cluster.
 pub fn postgres_endpoint(name: &str) -> String {
     format!("postgres-{name}-endpoint")

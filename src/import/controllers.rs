@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::kinds::{group_and_kind, has_pods, is_listed_store, is_operated};
 use super::naming::{is_name, unique_name};
 use super::objects::{NamespaceObjects, array_or_empty, str_or_empty};
+use crate::blueprint::names;
 use crate::kubernetes::kinds::WORKLOADS;
 
 /// An object that becomes a service.
@@ -75,6 +76,12 @@ impl<'a> PodControllers<'a> {
         if kind == "Job" && array_or_empty(&object["status"]["conditions"]).iter().any(is_end) {
             self.left_out
                 .push(format!("{kind} {name} is not imported: it has finished."));
+            return;
+        }
+        if object["metadata"]["labels"][names::NAME] == names::SETTINGS_LABELS.1 {
+            self.left_out.push(format!(
+                "{kind} {name} is not imported: it only merges Patroni's settings, and serves no client."
+            ));
             return;
         }
         let hook = str_or_empty(&object["metadata"]["annotations"]["helm.sh/hook"]);

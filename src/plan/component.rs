@@ -52,6 +52,8 @@ pub enum Kind {
     Project,
     /// A service that such a project builds and runs.
     Function,
+    /// The pod that merges changed settings into a running Patroni cluster. Nothing depends on it.
+    Settings,
 }
 
 impl Kind {

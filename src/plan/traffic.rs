@@ -179,7 +179,13 @@ impl PostgresTraffic<'_> {
             ]);
             outbound.extend(to_stores(self.blueprint, &backup.to));
         }
+        inbound.push(flow(self.part_peer(Kind::Settings), &[ports.rest]));
         build_traffic(inbound, outbound)
+    }
+
+    pub(crate) fn settings_traffic(&self) -> Traffic {
+        let members = flow(self.part_peer(Kind::Member), &[self.cluster.spec.ports.rest]);
+        build_traffic(Vec::new(), vec![members])
     }
 
     pub(crate) fn router_traffic(&self) -> Traffic {

@@ -200,7 +200,7 @@ fn is_auxiliary(object: &Manifest<'_>) -> bool {
         "ScheduledBackup",
         "ServiceMonitor",
     ];
-    KINDS.contains(&object.kind())
+    KINDS.contains(&object.kind()) || object.metadata()["labels"][names::NAME] == names::SETTINGS_LABELS.1
 }
 
 fn restricts_callers(object: &Manifest<'_>) -> bool {

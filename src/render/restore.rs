@@ -28,7 +28,7 @@ const LOG: &str = "restore.log";
 /// So many earlier generations are searched for a target.
 const GENERATIONS: u32 = 20;
 /// The role, which does not exist, that marks the rules of a closed database in `pg_hba.conf`.
-const CLOSED_MARKER: &str = "closed_for_restore";
+pub(super) const CLOSED_MARKER: &str = "closed_for_restore";
 
 #[derive(Serialize)]
 struct GuidedRestoreScript<'a> {

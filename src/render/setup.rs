@@ -185,12 +185,14 @@ pub(crate) fn join_path(directory: &str, file: &str) -> String {
 pub(crate) enum InstallStage {
     Etcd,
     Quorum,
+    Settings,
     Patroni,
     Routers,
     Sentinels,
     Nodes,
     Layout,
     Upkeep,
+    Confirmation,
 }
 
 impl InstallStage {
@@ -198,12 +200,14 @@ impl InstallStage {
         match self {
             Self::Etcd => ("etcd", "start etcd"),
             Self::Quorum => ("quorum", "wait for a majority of etcd, and restart it where needed"),
+            Self::Settings => ("settings", "merge changed settings into a running cluster"),
             Self::Patroni => ("patroni", "start Patroni"),
             Self::Routers => ("routers", "start the routers"),
             Self::Sentinels => ("sentinels", "start the sentinels"),
             Self::Nodes => ("nodes", "start the nodes"),
             Self::Layout => ("layout", "join the nodes"),
             Self::Upkeep => ("upkeep", "start exporters and backups"),
+            Self::Confirmation => ("confirm", "confirm that each member has the settings"),
         }
     }
 }

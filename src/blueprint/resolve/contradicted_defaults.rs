@@ -7,9 +7,6 @@ use crate::document::Path;
 use crate::knowledge::image::ImageName;
 use crate::path;
 
-/// The major versions of PostgreSQL. A tag that starts with another number is the version of something else.
-const MAJOR_VERSIONS: std::ops::RangeInclusive<u32> = 13..=19;
-
 pub(super) fn find_contradicted_defaults(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let providers = blueprint
         .regions
@@ -100,26 +97,29 @@ fn check_grpc_route(blueprint: &Blueprint, service: &Service) -> Option<Diagnost
     Some(problem)
 }
 
-/// A written `version` is a decision, whatever the tag of a self-built image means.
+/// The tag of a self-built image can mean anything, so even a contradicted written `version` is only a warning.
 fn check_version(blueprint: &Blueprint, cluster: &Postgres) -> Option<Diagnostic> {
-    let written = blueprint.extensions.postgres.get(cluster.name.as_str());
-    if written.is_some_and(|own| own.version.is_some()) {
-        return None;
-    }
-    let tag = ImageName::parse(cluster.spec.image.as_ref()?.as_str()).tag;
-    let major: u32 = tag.split(['.', '-']).next()?.parse().ok()?;
-    let default = cluster.spec.version;
-    if major == default || !MAJOR_VERSIONS.contains(&major) {
-        return None;
-    }
+    let image = ImageName::parse(cluster.spec.image.as_ref()?.as_str());
+    let version = cluster.spec.version;
+    let major = image.postgres_major().filter(|major| *major != version)?;
 
-    let title = format!("the tag `{tag}` suggests PostgreSQL {major}, but `version` is {default} by default");
-    let problem = contradiction(path!["postgres", cluster.name, "image"], title)
-        .because("hagen chooses the directories and the parameters of the server by `version`")
-        .fix(format!(
-            "set `version: {major}`, or `version: {default}` if the image has that version"
-        ));
-    Some(problem)
+    let at = path!["postgres", cluster.name, "image"];
+    let title = format!(
+        "the tag `{}` suggests PostgreSQL {major}, but `version` is {version}",
+        image.tag
+    );
+    let written = blueprint.extensions.postgres.get(cluster.name.as_str());
+    let problem = if written.is_some_and(|own| own.version.is_some()) {
+        Diagnostic::warning("BP720", Place::Value(at), title).rests_on(path!["postgres", cluster.name, "version"])
+    } else {
+        contradiction(at, format!("{title} by default"))
+    };
+    let why = format!("a member refuses to start if its image lacks PostgreSQL {version}");
+    let fix = format!(
+        "use an image of PostgreSQL {version}, or for a new cluster set `version: {major}`; to upgrade a running \
+         cluster, follow \"Major versions\" in docs/patroni.md"
+    );
+    Some(problem.because(why).fix(fix))
 }
 
 fn check_encryption(name: &str, destination: &raw::Destination) -> Option<Diagnostic> {

@@ -89,6 +89,10 @@ pub(crate) fn rate_parameter(
     }
 }
 
+pub(super) fn is_read_at_start(name: &str) -> bool {
+    is_listed(AT_START, &name.to_ascii_lowercase())
+}
+
 /// The rating of a deployed value that switches protection off.
 pub(crate) fn parameter_drift(name: &str, deployed: &Value) -> Option<RiskRating> {
     let effect = lost_protection(&name.to_ascii_lowercase(), deployed)?;

@@ -2,13 +2,15 @@
 
 use serde_json::Value;
 
-use super::parameters::{is_off, rate_parameter};
+use super::parameters::{is_off, is_read_at_start, rate_parameter};
 use super::settings::{SettingEdit, changed_login, is_listed, items_beyond, list_items, moved_address};
 use super::syntax::parse_yaml;
 use crate::diff::{Risk, RiskRating};
 
 const TIMING: &str = "ttl loop_wait retry_timeout primary_start_timeout primary_stop_timeout master_start_timeout \
                       master_stop_timeout maximum_lag_on_syncnode max_timelines_history member_slots_ttl";
+
+pub(crate) const MAJOR_UPGRADE: &str = "keep the major version, or follow \"Major versions\" in docs/patroni.md";
 
 pub(super) fn parse_config(text: &str) -> Option<Value> {
     parse_yaml(text).map(without_nulls)
@@ -33,10 +35,16 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             if rating.how.is_some() {
                 return Some(rating);
             }
-            rating.by(
-                "use `patronictl edit-config`, because Patroni reads `bootstrap.dcs` only when it creates the \
-                 cluster",
-            )
+            rating.by(match path {
+                ["standby_cluster", ..] => {
+                    "the apply never changes `standby_cluster` in a running cluster: change roles with `hagen \
+                     recover`, and an address with `patronictl edit-config`"
+                }
+                ["postgresql", "parameters", name] if is_read_at_start(name) => {
+                    "after the apply or the playbook, restart the members with `REGION/patroni/CLUSTER/roll.sh`"
+                }
+                _ => "the apply or the playbook brings this setting to the running cluster",
+            })
         }
         [
             "bootstrap",
@@ -57,17 +65,18 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         ),
         ["postgresql", "data_dir"] => RiskRating::new(
             Risk::DataLoss,
-            "members start in another directory, without the current data",
+            "the current data is in another directory: after an edit of `version`, a restarted member refuses to \
+             start, and WAL archiving fails",
         )
         .by(
-            "do not just restart them: stop the cluster and move the data first, with pg_upgrade for a new \
-             major version",
+            "keep `version` and the directory; to upgrade, follow \"Major versions\" in docs/patroni.md, and to move \
+             the data, stop the cluster first",
         ),
         ["postgresql", "bin_dir"] => RiskRating::new(
             Risk::Outage,
             "other PostgreSQL binaries will run, and those of another major version cannot read the data",
         )
-        .by("a new major version needs pg_upgrade while the cluster is stopped"),
+        .by(MAJOR_UPGRADE),
         ["name"] => RiskRating::new(
             Risk::Failover,
             "the member rejoins under another name; a leader loses its lock",

@@ -28,7 +28,12 @@ pub(super) fn stopped_rating(subject: RiskSubject<'_>) -> Option<RiskRating> {
             Risk::DataLoss,
             "without the restore test, nothing shows that the backups can be restored",
         )),
-        StorePart::Postgres | StorePart::Etcd | StorePart::Redis | StorePart::Proxy | StorePart::Upkeep => None,
+        StorePart::Postgres
+        | StorePart::Etcd
+        | StorePart::Redis
+        | StorePart::Proxy
+        | StorePart::Upkeep
+        | StorePart::Settings => None,
     }
 }
 

@@ -6,8 +6,10 @@ use serde_json::Value;
 
 use super::subject::{ChangedField, StorePart, image_version, pod_template, string_at};
 use crate::blueprint::fence;
+use crate::diff::content::patroni::MAJOR_UPGRADE;
 use crate::diff::content::settings::{changed_passphrase, other_database};
 use crate::diff::{Risk, RiskRating};
+use crate::knowledge::image::ImageName;
 use crate::knowledge::redis_files::find_fork_conflict;
 use crate::kubernetes::tree::array_or_empty;
 
@@ -136,13 +138,23 @@ fn rate_unreadable_files(field: &ChangedField<'_>) -> Option<RiskRating> {
         return Some(RiskRating::new(Risk::Recreate, why).by(how));
     }
 
+    if changes_postgres_major(field) {
+        let why = "the tag suggests another major version of PostgreSQL, with which a member refuses to start";
+        return Some(RiskRating::new(Risk::Outage, why).by(MAJOR_UPGRADE));
+    }
+
     // A team that has emptied or converted the volumes can accept the other engine with `--accept-unrated`.
     let conflict = find_fork_conflict(field.before.as_str()?, field.after.as_str()?)?;
     let why = format!("{conflict}, so a node with data does not start; copy the keys into a new datastore instead");
     field.subject.holds_data().then(|| RiskRating::unrated(why))
 }
 
-/// The tag of a Patroni image is the user's own; its major version shows in the data directory instead.
+fn changes_postgres_major(field: &ChangedField<'_>) -> bool {
+    let [old, new] = [field.before, field.after].map(|image| ImageName::parse(image.as_str()?).postgres_major());
+    field.item_of("containers") == Some("patroni") && old.zip(new).is_some_and(|(old, new)| old != new)
+}
+
+/// PostgreSQL is left out, because its minor versions share one file format.
 fn is_downgrade(field: &ChangedField<'_>) -> bool {
     matches!(field.subject.part, Some(StorePart::Redis | StorePart::Etcd))
         && image_version(field.before)

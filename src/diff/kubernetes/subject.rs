@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::blueprint::names::{ADOPTED, COMPONENT};
+use crate::blueprint::names::{ADOPTED, COMPONENT, SETTINGS_LABELS};
 use crate::diff::{RiskRating, Step};
 use crate::knowledge::image::ImageName;
 use crate::kubernetes::kinds::group_and_kind;
@@ -27,6 +27,8 @@ pub(super) enum StorePart {
     RestoreTest,
     /// Another job, or an object that the jobs use.
     Upkeep,
+    /// The pod that merges changed settings into a Patroni cluster.
+    Settings,
 }
 
 /// The properties of an object that determine the risk.
@@ -112,6 +114,7 @@ fn store_part(object: &Value) -> Option<StorePart> {
         "job" if container == "backup" => StorePart::Backup,
         "job" if matches!(container, "verify" | "test-restore") => StorePart::RestoreTest,
         "job" => StorePart::Upkeep,
+        component if (component, program) == SETTINGS_LABELS => StorePart::Settings,
         _ => return None,
     })
 }

@@ -171,6 +171,7 @@ impl RegionCommands<'_> {
                         "statefulset",
                     );
                 }
+                Kind::Settings => rollout(format!("settings of PostgreSQL {name}"), "deployment"),
                 Kind::Router => rollout(format!("router of PostgreSQL {name}"), "deployment"),
                 Kind::Pool => rollout(format!("pool of PostgreSQL {name}"), "deployment"),
                 Kind::Service => {

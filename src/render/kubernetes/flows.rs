@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::common::{self, ObjectIdentity};
 use super::{dns, edge, mesh};
 use crate::blueprint::cloudnative::{CLUSTER_LABEL, POOL_LABEL};
-use crate::blueprint::{Blueprint, Postgres, Region};
+use crate::blueprint::{Blueprint, Postgres, Region, names};
 use crate::plan::egress::to_api_server;
 use crate::plan::{Flow, Kind, Peer};
 
@@ -103,6 +103,7 @@ pub(crate) fn policy_peers(blueprint: &Blueprint, peer: &Peer) -> Vec<Value> {
                 Kind::Job => common::BACKUP,
                 Kind::Pool => common::POOL,
                 Kind::Router => common::ROUTER,
+                Kind::Settings => names::SETTINGS_LABELS,
                 Kind::RedisNode => common::CACHE,
                 _ => common::DATABASE,
             };

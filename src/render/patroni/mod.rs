@@ -8,6 +8,7 @@ pub(crate) mod hosts;
 mod kubernetes;
 mod login;
 pub(crate) mod repository;
+pub(crate) mod settings;
 mod subscriber;
 pub(crate) mod versions;
 

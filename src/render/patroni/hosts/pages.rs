@@ -372,6 +372,8 @@ fn needed_files(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<String> {
     need(backs_up && site.role != PostgresRole::Standby, "recover.sh");
     need(host.member.is_some(), "start-over.sh");
     need(host.member.is_some(), "login.sh");
+    need(host.member.is_some(), "restart.sh");
+    need(host.member.is_some(), "settings.sh");
     need(
         host.member.is_some() && site.role == PostgresRole::Subscriber,
         "subscribe.sh",

@@ -77,7 +77,7 @@ fn host_setup(site: &PatroniHostSite<'_>, host: &PatroniHost) -> HostSetup {
                 format!("60-hagen-{}.conf", site.cluster.name),
             )
         }),
-        guards: same_data_guard(site, host).into_iter().collect(),
+        guards: member_guards(site, host).into_iter().flatten().collect(),
         actions: host
             .units
             .iter()
@@ -86,8 +86,8 @@ fn host_setup(site: &PatroniHostSite<'_>, host: &PatroniHost) -> HostSetup {
     }
 }
 
-/// A running member must keep its data directory and its major version.
-fn same_data_guard(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<UnitAction> {
+/// A running member must keep its data directory and its major version. Both actions read the old patroni.yml.
+fn member_guards(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<[UnitAction; 2]> {
     let member = host.member.as_ref()?;
     let unit = host.units.iter().find(|unit| unit.program == Program::Patroni)?;
     let arguments = [
@@ -95,7 +95,10 @@ fn same_data_guard(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<Uni
         member.data.clone(),
         site.cluster.spec.version.to_string(),
     ];
-    Some(UnitAction::new(InstallStage::Patroni, "same_data", unit).with_args(arguments))
+    Some([
+        UnitAction::new(InstallStage::Patroni, "same_data", unit).with_args(arguments),
+        UnitAction::new(InstallStage::Settings, "keep_former_settings", unit).with_args([&host.config]),
+    ])
 }
 
 fn required_packages(site: &PatroniHostSite<'_>, program: Program) -> Vec<HostPackage> {
@@ -322,11 +325,17 @@ fn unit_actions(site: &PatroniHostSite<'_>, host: &PatroniHost, unit: &Unit) -> 
                     .with_args(&tls),
             ];
         }
-        (Program::Patroni, Some(member)) => action(InstallStage::Patroni, "patroni_member")
-            .reload_on(own("patroni.yml"))
-            .reload_on(tls)
-            .restart_on(environment)
-            .with_args([rest(member), member.data.clone()]),
+        (Program::Patroni, Some(member)) => {
+            return vec![
+                action(InstallStage::Settings, "early_settings").with_args([&host.config]),
+                action(InstallStage::Patroni, "patroni_member")
+                    .reload_on(own("patroni.yml"))
+                    .reload_on(tls)
+                    .restart_on(environment)
+                    .with_args([rest(member), member.data.clone()]),
+                action(InstallStage::Confirmation, "confirm_settings").with_args([&host.config]),
+            ];
+        }
         (Program::BackupServer, _) => action(InstallStage::Patroni, "harmless")
             .reload_on(own("pgbackrest.conf"))
             .reload_on(tls)

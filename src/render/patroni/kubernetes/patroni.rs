@@ -89,7 +89,7 @@ pub(super) fn bootstrap_method(site: &PatroniPodSite<'_>) -> &'static str {
     }
 }
 
-fn dcs_inputs<'a>(site: &'a PatroniPodSite<'_>) -> DcsInputs<'a> {
+pub(super) fn dcs_inputs<'a>(site: &'a PatroniPodSite<'_>) -> DcsInputs<'a> {
     DcsInputs {
         cluster: site.cluster,
         region: site.region,

@@ -71,10 +71,7 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     if let Some(secret) = site.tls_secret() {
         mounts.push(read_only_mount("tls", TLS_DIR));
         // The authority alone: the router passes encrypted sessions on and needs no key.
-        volumes.push(json!({
-            "name": "tls",
-            "secret": {"secretName": secret, "defaultMode": 0o440, "items": [{"key": "ca.crt", "path": "ca.crt"}]}
-        }));
+        volumes.push(site::authority_volume("tls", &secret));
     }
     let context = HaproxyObjects {
         replicas: pods::router_count(site.region),

@@ -61,6 +61,8 @@ pub(super) enum PatroniPart {
     Pool,
     /// Backup jobs.
     Backup,
+    /// The merge of changed settings.
+    Settings,
 }
 
 impl PatroniPart {
@@ -71,6 +73,7 @@ impl PatroniPart {
             Self::Router => common::ROUTER,
             Self::Pool => common::POOL,
             Self::Backup => common::BACKUP,
+            Self::Settings => names::SETTINGS_LABELS,
         }
     }
 }
@@ -222,6 +225,7 @@ impl<'a> PatroniPodSite<'a> {
             PatroniPart::Router => Kind::Router,
             PatroniPart::Pool => Kind::Pool,
             PatroniPart::Backup => Kind::Job,
+            PatroniPart::Settings => Kind::Settings,
         };
         let traffic = self.plan.traffic_of(&path!["postgres", &self.cluster.name], kind);
         let ingress = flows::ingress_rules(self.blueprint, &traffic.inbound);
@@ -322,6 +326,7 @@ impl<'a> PatroniPodSite<'a> {
             PatroniPart::Router => "-router",
             PatroniPart::Pool => "-pool",
             PatroniPart::Backup => "-backup",
+            PatroniPart::Settings => ".settings",
         };
         self.push_as(jobs, part, suffix, template, context);
     }
@@ -393,6 +398,12 @@ pub(super) fn secret_volume(name: &str, secret: &str) -> Value {
         .iter()
         .map(|key| json!({"key": key, "path": key}))
         .collect();
+    json!({"name": name, "secret": {"secretName": secret, "defaultMode": 0o440, "items": items}})
+}
+
+/// A volume with only the certificate authority of a Secret.
+pub(super) fn authority_volume(name: &str, secret: &str) -> Value {
+    let items = json!([{"key": "ca.crt", "path": "ca.crt"}]);
     json!({"name": name, "secret": {"secretName": secret, "defaultMode": 0o440, "items": items}})
 }
 
