@@ -23,9 +23,9 @@ rules:
   - apiGroups: ['']
     resources: [configmaps, namespaces, serviceaccounts, services]
     verbs: [get, list, patch]
-  # Whom a policy would cut off, and what pods run that wait for a restart.
+  # Whom a policy would cut off, which pods wait for a restart, and which volumes are too small.
   - apiGroups: ['']
-    resources: [pods]
+    resources: [persistentvolumeclaims, pods]
     verbs: [list]
   - apiGroups: [apps]
     resources: [deployments, statefulsets]
@@ -73,3 +73,14 @@ subjects:
   - kind: ServiceAccount
     name: hagen-drift
     namespace: hagen-drift
+---
+# Lets hagen read the settings of Patroni and Redis in their pods. Whoever has this permission can also read the passwords and the data
+# there, so bind it in the blueprint's namespace only (README.md).
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: hagen-drift-datastores
+rules:
+  - apiGroups: ['']
+    resources: [pods/exec]
+    verbs: [create, get]

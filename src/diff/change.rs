@@ -135,6 +135,25 @@ pub struct Change {
     pub graded: RiskRating,
 }
 
+impl Change {
+    /// A running value that is not the declared value.
+    pub(super) fn between(
+        at: impl Into<String>,
+        before: impl Into<Value>,
+        after: impl Into<Value>,
+        rating: RiskRating,
+    ) -> Self {
+        Self {
+            at: at.into(),
+            what: ChangeKind::Changed,
+            before: Some(before.into()),
+            after: Some(after.into()),
+            owner: None,
+            graded: rating,
+        }
+    }
+}
+
 /// An object or a file that is different.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Difference {

@@ -1,323 +1,326 @@
-//! The declared layout of a Redis Cluster (roles.json) against what the cluster has: who serves which slots, and who
-//! copies whom.
+//! Compares the declared layout of Redis (roles.json) with the running nodes.
+//!
+//! The nodes of each shard must replicate each other, and serve about the shard's share of the slots. It does not
+//! matter which node is the primary or which slots it serves, because failovers and resharding change both.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
-use crate::document::Path;
-use crate::render::ArtifactSet;
+use super::content::redis::moved_slots;
+use super::{Change, ChangeKind, Comparison, Risk, RiskRating};
+use crate::kubernetes::tree::{array_or_empty, str_or_empty};
+use crate::render::{Artifact, ArtifactSet};
+use crate::state::datastores::OpenSlots;
 use crate::state::{Layout, Member};
 
+const SLOTS: usize = 16_384;
+/// The default threshold of `redis-cli --cluster rebalance`.
+const THRESHOLD_PERCENT: usize = 2;
+
 /// A declared layout.
-struct Declared {
-    region: Option<String>,
-    artifact: String,
-    origin: Option<Path>,
+pub(super) struct Declared<'a> {
+    artifact: &'a Artifact,
     value: Value,
-    /// Whether scripts beside it do the work; jobs do it otherwise.
-    by_script: bool,
+    /// The path of the script that makes the nodes follow the layout.
+    script: String,
 }
 
-impl Declared {
-    /// Whether Sentinel decides over the roles.
-    fn uses_sentinel(&self) -> bool {
-        self.value.get("sentinels").is_some()
-    }
-
-    fn items(&self, key: &str) -> impl Iterator<Item = &Value> {
-        self.value.get(key).and_then(Value::as_array).into_iter().flatten()
-    }
-
-    /// The names of the declared nodes, by host and port.
-    fn node_names(&self) -> BTreeMap<(String, u16), String> {
-        let name = |node: &Value| {
-            let port = u16::try_from(node.get("port")?.as_u64()?).ok()?;
-            Some((
-                (string_field(node, "host")?.to_owned(), port),
-                string_field(node, "name")?.to_owned(),
-            ))
-        };
-        self.items("nodes").filter_map(name).collect()
-    }
-}
-
-fn string_field<'a>(value: &'a Value, key: &str) -> Option<&'a str> {
-    value.get(key).and_then(Value::as_str)
-}
-
-fn declared_layouts(set: &ArtifactSet) -> Vec<Declared> {
-    let read = |artifact: &crate::render::Artifact| {
-        Some(Declared {
-            region: artifact.region.clone(),
-            artifact: artifact.path.clone(),
-            origin: artifact.origins.first().cloned(),
+impl<'a> Declared<'a> {
+    pub(super) fn in_directory(set: &'a ArtifactSet, directory: &str) -> Option<Self> {
+        let artifact = set.get(&format!("{directory}/roles.json"))?;
+        // Only Kubernetes has roll.sh.
+        let scripts = ["roll.sh", "reshard.sh", "bootstrap.sh"].map(|name| format!("{directory}/{name}"));
+        Some(Self {
+            artifact,
             value: serde_json::from_str(&artifact.text).ok()?,
-            by_script: set.contains_key(&artifact.path.replace("roles.json", "failback.sh")),
+            script: scripts.into_iter().find(|path| set.contains_key(path))?,
         })
+    }
+
+    pub(super) fn items(&self, key: &str) -> impl Iterator<Item = &Value> {
+        array_or_empty(&self.value[key]).iter()
+    }
+
+    pub(super) fn advice(&self) -> String {
+        format!("once the rendered output is deployed, run {}", self.script)
+    }
+
+    fn rating(&self, risk: Risk, why: &'static str) -> RiskRating {
+        RiskRating::new(risk, why).by(self.advice())
+    }
+
+    /// The running nodes by their declared names.
+    fn match_nodes<'l>(&self, members: &'l [Member]) -> BTreeMap<&str, &'l Member> {
+        let mut by_name = BTreeMap::new();
+        for node in self.items("nodes") {
+            let candidates = members
+                .iter()
+                .filter(|member| node["port"] == member.port && member.hosts.iter().any(|host| node["host"] == *host));
+            // A node that has lost its volume returns with a new id, and its failed id stays behind.
+            if let Some(member) = candidates.min_by_key(|member| member.failed) {
+                by_name.insert(str_or_empty(&node["name"]), member);
+            }
+        }
+        by_name
+    }
+}
+
+/// Compares each layout with the declared layout that has most of its nodes.
+pub(super) fn compare_layouts(set: &ArtifactSet, layouts: &[&Layout], open_slots: &OpenSlots) -> Comparison {
+    let mut all = Comparison::default();
+    let directories = set.keys().filter_map(|path| path.strip_suffix("/roles.json"));
+    let declared: Vec<_> = directories.filter_map(|it| Declared::in_directory(set, it)).collect();
+
+    let mut views: BTreeMap<usize, Vec<&[Member]>> = BTreeMap::new();
+    for layout in layouts {
+        if let Some(index) = closest_layout(&declared, layout) {
+            views.entry(index).or_default().push(&layout.nodes);
+        } else {
+            let some: Vec<String> = layout.nodes.iter().take(3).map(member_address).collect();
+            all.refused.push(format!(
+                "{}: these nodes belong to no rendered Redis cluster: {}",
+                layout.source,
+                some.join(", ")
+            ));
+        }
+    }
+    for (index, views) in views {
+        all.add(compare_views(&declared[index], &views, open_slots));
+    }
+    all
+}
+
+fn closest_layout(declared: &[Declared<'_>], live: &Layout) -> Option<usize> {
+    let matches = |index: &usize| declared[*index].match_nodes(&live.nodes).len();
+    (0..declared.len())
+        .filter(|index| live.name.is_none() || declared[*index].artifact.region == live.name)
+        .filter(|index| matches(index) > 0)
+        .min_by_key(|index| Reverse(matches(index)))
+}
+
+/// Compares one datastore. Each view lists the nodes that one of its nodes knows.
+pub(super) fn compare_views(declared: &Declared<'_>, views: &[&[Member]], open_slots: &OpenSlots) -> Comparison {
+    let members = merge_views(views);
+    let running = RunningLayout {
+        declared,
+        members: &members,
+        by_name: declared.match_nodes(&members),
     };
-    set.values()
-        .filter(|artifact| artifact.path.ends_with("/roles.json"))
-        .filter_map(read)
+
+    let mut changes: Vec<Change> = declared
+        .items("shards")
+        .flat_map(|it| running.shard_changes(it))
+        .collect();
+    changes.extend(running.slot_changes(open_slots));
+    changes.extend(running.membership_changes());
+    let subject = format!("Layout of {}", str_or_empty(&declared.value["cluster"]));
+    Comparison::of_subject(declared.artifact, subject, changes)
+}
+
+/// Lists every node that any view has. The view with the most working nodes describes a node, because a node that is
+/// new or cut off knows little about the others.
+fn merge_views(views: &[&[Member]]) -> Vec<Member> {
+    let mut views = views.to_vec();
+    views.sort_by_key(|view| Reverse(view.iter().filter(|member| !member.failed).count()));
+    let mut seen = BTreeSet::new();
+    let members = views.into_iter().flatten();
+    members
+        .filter(|member| seen.insert(member.id.as_str()))
+        .cloned()
         .collect()
 }
 
-/// Compares the layout of a living cluster with the declared one that has most of its nodes.
-pub(crate) fn compare_layout(set: &ArtifactSet, live: &Layout) -> Result<Comparison, String> {
-    let all = declared_layouts(set);
-    let of_region = all.iter().filter(|layout| {
-        live.name
-            .as_ref()
-            .is_none_or(|name| layout.region.as_ref() == Some(name))
-    });
-    let mut counted: Vec<(usize, &Declared)> = of_region
-        .map(|layout| (match_nodes(layout, live).len(), layout))
-        .collect();
-    counted.sort_by_key(|(count, layout)| (std::cmp::Reverse(*count), layout.artifact.clone()));
-    let Some((_, declared)) = counted.first().filter(|(count, _)| *count > 0) else {
-        let some: Vec<String> = live.nodes.iter().take(3).map(member_address).collect();
-        return Err(format!(
-            "{}: these nodes belong to no rendered Redis cluster: {}",
-            live.source,
-            some.join(", ")
-        ));
-    };
-    let changes = layout_changes(declared, live);
-    if changes.is_empty() {
-        return Ok(Comparison {
-            same: 1,
-            ..Comparison::default()
-        });
+struct RunningLayout<'a> {
+    declared: &'a Declared<'a>,
+    members: &'a [Member],
+    by_name: BTreeMap<&'a str, &'a Member>,
+}
+
+impl RunningLayout<'_> {
+    fn declared_name(&self, member: &Member) -> Option<&str> {
+        let found = self.by_name.iter().find(|(_, known)| known.id == member.id);
+        found.map(|(name, _)| *name)
     }
-    let difference = Difference {
-        region: declared.region.clone(),
-        artifact: declared.artifact.clone(),
-        subject: format!(
-            "Layout of {}",
-            string_field(&declared.value, "cluster").unwrap_or_default()
-        ),
-        what: ChangeKind::Changed,
-        changes,
-        origin: declared.origin.clone(),
-        moved_from: None,
-        hunks: Vec::new(),
-    };
-    Ok(Comparison {
-        differences: vec![difference],
-        ..Comparison::default()
-    })
+
+    fn display_name(&self, member: &Member) -> String {
+        self.declared_name(member)
+            .map_or_else(|| member_address(member), str::to_owned)
+    }
+
+    fn covered_slots(&self) -> usize {
+        self.members
+            .iter()
+            .flat_map(served_slots)
+            .collect::<BTreeSet<_>>()
+            .len()
+    }
+
+    /// The node that serves a shard: one of the shard's nodes, or an undeclared node that they still replicate.
+    fn shard_primary(&self, names: &BTreeSet<String>) -> Option<&Member> {
+        let nodes: Vec<&Member> = names
+            .iter()
+            .filter_map(|name| self.by_name.get(name.as_str()).copied())
+            .collect();
+        let followers = |member: &Member| {
+            nodes
+                .iter()
+                .filter(|it| it.primary.as_ref() == Some(&member.id))
+                .count()
+        };
+        self.members
+            .iter()
+            .filter(|member| served_slots(member).next().is_some())
+            .filter(|member| {
+                self.declared_name(member)
+                    .map_or(followers(member) > 0, |name| names.contains(name))
+            })
+            .max_by_key(|member| (followers(member), served_slots(member).count()))
+    }
+
+    fn shard_changes(&self, shard: &Value) -> Vec<Change> {
+        let at = format!("shards[{}]", shard["shard"]);
+        let nodes = array_or_empty(&shard["replicas"]).iter().chain([&shard["primary"]]);
+        let mut names: BTreeSet<String> = nodes.map(|name| str_or_empty(name).to_owned()).collect();
+        let primary = self.shard_primary(&names);
+        // While all slots are served, a shard without a primary is only new.
+        if primary.is_none() && self.covered_slots() < SLOTS {
+            let why = "no node serves these slots: their keys cannot be read or written";
+            let rating = RiskRating::new(Risk::BriefOutage, why).by(format!(
+                "start the nodes of the shard, then run {}",
+                self.declared.script
+            ));
+            return vec![missing(format!("{at}.primary"), &shard["primary"], rating)];
+        }
+
+        let mut changes = Vec::new();
+        let served = primary.map_or(0, |primary| served_slots(primary).count());
+        let share = SLOTS / self.declared.items("shards").count();
+        if !is_balanced(served, share) {
+            let rating = moved_slots().by(self.declared.advice());
+            let before = format!("{served} slots");
+            changes.push(Change::between(
+                format!("{at}.slots"),
+                before,
+                format!("about {share} slots"),
+                rating,
+            ));
+        }
+
+        let Some(primary) = primary else { return changes };
+        names.remove(&self.display_name(primary));
+        let followers = self
+            .members
+            .iter()
+            .filter(|it| it.primary.as_ref() == Some(&primary.id));
+        let replicas: BTreeSet<String> = followers.map(|member| self.display_name(member)).collect();
+        if replicas != names {
+            let why = "the shard's replicas are not the declared ones, or it has none";
+            let rating = self.declared.rating(Risk::Reload, why);
+            changes.push(Change::between(
+                format!("{at}.replicas"),
+                json!(replicas),
+                json!(names),
+                rating,
+            ));
+        }
+        changes
+    }
+
+    fn slot_changes(&self, open_slots: &OpenSlots) -> Vec<Change> {
+        let mut changes = Vec::new();
+        let covered = self.covered_slots();
+        if covered < SLOTS {
+            let why = "the keys of a slot without a working primary cannot be read or written";
+            changes.push(Change::between(
+                "slots.covered",
+                covered,
+                SLOTS,
+                self.declared.rating(Risk::BriefOutage, why),
+            ));
+        }
+
+        let open: BTreeSet<&u16> = self
+            .members
+            .iter()
+            .filter_map(|it| open_slots.get(&it.id))
+            .flatten()
+            .collect();
+        if !open.is_empty() {
+            let why = "these slots are being moved, or their move was interrupted";
+            let rating = self.declared.rating(moved_slots().risk, why);
+            changes.push(Change::between("slots.open", json!(open), json!([]), rating));
+        }
+        changes
+    }
+
+    /// Reports missing, failed and undeclared nodes.
+    fn membership_changes(&self) -> Vec<Change> {
+        let mut changes = Vec::new();
+        for node in self.declared.items("nodes") {
+            let name = str_or_empty(&node["name"]);
+            match self.by_name.get(name) {
+                None => {
+                    let why = "the shard has one node fewer than the blueprint declares";
+                    changes.push(missing(
+                        format!("nodes[{name}]"),
+                        node,
+                        self.declared.rating(Risk::Reload, why),
+                    ));
+                }
+                Some(member) if member.failed => {
+                    let rating = RiskRating::new(Risk::None, "this node has no working link to the other nodes")
+                        .by("start the node if it is down; it rejoins by itself");
+                    changes.push(Change::between(format!("nodes[{name}].state"), "failed", "ok", rating));
+                }
+                Some(_) => {}
+            }
+        }
+
+        for member in self
+            .members
+            .iter()
+            .filter(|member| self.declared_name(member).is_none())
+        {
+            let why = "this node is part of the cluster, but is not in the blueprint";
+            changes.push(Change {
+                at: format!("nodes[{}]", member_address(member)),
+                what: ChangeKind::Foreign(None),
+                before: Some(member.id.as_str().into()),
+                after: None,
+                owner: None,
+                graded: self.declared.rating(Risk::Reload, why),
+            });
+        }
+        changes
+    }
+}
+
+/// redis-cli relates the deviation to the slots that a node has, and the rendered scripts relate it to the share. The
+/// result of either must pass. With 3 shards, the share is 5461, and a shard may have 5352 to 5572 slots.
+fn is_balanced(served: usize, share: usize) -> bool {
+    let has_remainder = served == share + 1;
+    has_remainder || served.abs_diff(share) * 100 <= served.max(share) * THRESHOLD_PERCENT
+}
+
+fn served_slots(member: &Member) -> impl Iterator<Item = u16> {
+    let serves = !member.failed && member.primary.is_none();
+    let ranges = member.slots.iter().filter(move |_| serves);
+    ranges.flat_map(|(first, last)| *first..=*last)
 }
 
 fn member_address(member: &Member) -> String {
     format!("{}:{}", member.hosts.last().map_or("?", String::as_str), member.port)
 }
 
-/// The declared names of living nodes, by their ids.
-fn match_nodes<'l>(declared: &Declared, live: &'l Layout) -> BTreeMap<&'l str, String> {
-    let names = declared.node_names();
-    let name = |member: &'l Member| {
-        let found = member
-            .hosts
-            .iter()
-            .find_map(|host| names.get(&(host.clone(), member.port)));
-        found.map(|name| (member.id.as_str(), name.clone()))
-    };
-    live.nodes.iter().filter_map(name).collect()
-}
-
-fn build_change(at: String, before: Option<Value>, after: Option<Value>, rating: RiskRating) -> Change {
-    let kind = match (&before, &after) {
-        (None, _) => ChangeKind::Missing,
-        (_, None) => ChangeKind::Foreign(None),
-        _ => ChangeKind::Changed,
-    };
+fn missing(at: String, declared: &Value, rating: RiskRating) -> Change {
     Change {
         at,
-        what: kind,
-        before,
-        after,
+        what: ChangeKind::Missing,
+        before: None,
+        after: Some(declared.clone()),
         owner: None,
         graded: rating,
     }
-}
-
-/// Reports missing, failed and undeclared nodes.
-fn membership_changes(
-    declared: &Declared,
-    live: &Layout,
-    names: &BTreeMap<&str, String>,
-    by_name: &BTreeMap<&str, &Member>,
-) -> Vec<Change> {
-    let mut changes = Vec::new();
-    let mut push = |at, before, after, rating| changes.push(build_change(at, before, after, rating));
-    for node in declared.items("nodes") {
-        let name = string_field(node, "name").unwrap_or_default();
-        let at = format!("nodes[{name}]");
-        match by_name.get(name) {
-            None => {
-                let rating = RiskRating::new(Risk::Reload, "the shard has one node fewer than the blueprint declares")
-                    .by(if declared.uses_sentinel() {
-                        "start the node: it rejoins automatically, with its old data directory or an empty one"
-                    } else {
-                        "start the node: with its old data directory it rejoins automatically; \
-                         runbooks/replica-lost.md explains how to add an empty node"
-                    });
-                push(at, None, Some(node.clone()), rating);
-            }
-            Some(member) if member.failed => {
-                let rating = RiskRating::new(Risk::None, "the other nodes report that this node does not answer");
-                push(
-                    format!("{at}.state"),
-                    Some(Value::from("failed")),
-                    Some(Value::from("ok")),
-                    rating,
-                );
-            }
-            Some(_) => {}
-        }
-    }
-    for member in live
-        .nodes
-        .iter()
-        .filter(|member| !names.contains_key(member.id.as_str()))
-    {
-        let rating = RiskRating::new(
-            Risk::Reload,
-            "this node is part of the cluster, but is not in the blueprint",
-        )
-        .by(if declared.uses_sentinel() {
-            "once it is stopped, run `SENTINEL RESET` on one sentinel at a time"
-        } else {
-            "once it serves no slots, run `CLUSTER FORGET` with its id on every node"
-        });
-        push(
-            format!("nodes[{}]", member_address(member)),
-            Some(Value::from(member.id.clone())),
-            None,
-            rating,
-        );
-    }
-    changes
-}
-
-fn common_slots(member: &Member, (first, last): (u16, u16)) -> usize {
-    member
-        .slots
-        .iter()
-        .map(|(from, to)| (first.max(*from)..=last.min(*to)).len())
-        .sum()
-}
-
-fn layout_changes(declared: &Declared, live: &Layout) -> Vec<Change> {
-    let names = match_nodes(declared, live);
-    let by_name: BTreeMap<&str, &Member> = live
-        .nodes
-        .iter()
-        .filter_map(|member| Some((names.get(member.id.as_str())?.as_str(), member)))
-        .collect();
-    let called = |member: &Member| {
-        names
-            .get(member.id.as_str())
-            .cloned()
-            .unwrap_or_else(|| member_address(member))
-    };
-    let mut changes = Vec::new();
-    let mut push = |at, before, after, rating| changes.push(build_change(at, before, after, rating));
-    for shard in declared.items("shards") {
-        let number = shard.get("shard").and_then(Value::as_u64).unwrap_or_default();
-        let slot = |key: &str| shard.get(key).and_then(Value::as_u64).unwrap_or_default() as u16;
-        let wanted = string_field(shard, "primary").unwrap_or_default();
-        let range = (slot("first"), slot("last"));
-        let mut replicas: BTreeSet<String> = shard
-            .get("replicas")
-            .and_then(Value::as_array)
-            .into_iter()
-            .flatten()
-            .filter_map(|r| Some(r.as_str()?.to_owned()))
-            .collect();
-        let primaries = live
-            .nodes
-            .iter()
-            .filter(|member| !member.failed && member.primary.is_none());
-        // Tools split the slots differently, so a neighbour may serve a few of a shard's slots.
-        let best = primaries.clone().max_by_key(|member| common_slots(member, range));
-        let served: usize = primaries.map(|member| common_slots(member, range)).sum();
-        let Some(primary) = best.filter(|_| 2 * served > (range.0..=range.1).len()) else {
-            let rating = RiskRating::new(
-                Risk::BriefOutage,
-                "no node serves these slots: their keys cannot be read or written",
-            )
-            .by(if declared.uses_sentinel() {
-                "start the nodes; runbooks/data-corruption.md explains what to do when the data is lost on every node"
-            } else {
-                "start the nodes of the shard; bootstrap.sh assigns unassigned slots"
-            });
-            push(
-                format!("shards[{number}].primary"),
-                None,
-                Some(Value::from(wanted)),
-                rating,
-            );
-            continue;
-        };
-        let now = called(primary);
-        if now != wanted {
-            let rating = RiskRating::new(Risk::Failover, "a failover made another node the primary of the shard").by(
-                if declared.uses_sentinel() {
-                    "failback.sh makes the declared node the primary, without losing a write"
-                } else if declared.by_script {
-                    "failback.sh gives each shard its declared primary, one after the other, without losing a write"
-                } else {
-                    "the failback job gives each shard its declared primary (runbooks/primary-lost.md)"
-                },
-            );
-            push(
-                format!("shards[{number}].primary"),
-                Some(Value::from(now.clone())),
-                Some(Value::from(wanted)),
-                rating,
-            );
-            replicas.remove(&now);
-            replicas.insert(wanted.to_owned());
-        }
-        let ranges = |all: &[(u16, u16)]| {
-            all.iter()
-                .map(|(a, b)| format!("{a}-{b}"))
-                .collect::<Vec<_>>()
-                .join(" ")
-        };
-        if primary.slots != [range] {
-            let rating = super::content::redis::moved_slots();
-            let before = Value::from(ranges(&primary.slots));
-            let after = Value::from(ranges(&[range]));
-            push(format!("shards[{number}].slots"), Some(before), Some(after), rating);
-        }
-        let copies: BTreeSet<String> = live
-            .nodes
-            .iter()
-            .filter(|member| member.primary.as_ref() == Some(&primary.id))
-            .map(called)
-            .collect();
-        if copies != replicas {
-            let rating = RiskRating::new(
-                Risk::Reload,
-                "the shard's replicas are not the declared ones, or it has none",
-            )
-            .by(if declared.uses_sentinel() {
-                "Sentinel makes the replica follow the primary; bootstrap.sh prints what is still missing"
-            } else {
-                "run `CLUSTER REPLICATE` on the declared replica; bootstrap.sh does this for a node that has no \
-                 primary"
-            });
-            push(
-                format!("shards[{number}].replicas"),
-                Some(json!(copies)),
-                Some(json!(replicas)),
-                rating,
-            );
-        }
-    }
-    changes.extend(membership_changes(declared, live, &names, &by_name));
-    changes
 }

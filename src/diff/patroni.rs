@@ -1,15 +1,15 @@
-//! The rendered dynamic configuration of Patroni against that of a living cluster.
-//!
-//! `bootstrap.dcs` makes a cluster and is never read again (R-PG-34): what differs is changed with `patronictl
-//! edit-config`.
+//! Compares the rendered dynamic configuration of Patroni with that of a running cluster, and finds pending restarts.
 
 use serde_json::Value;
 
 use super::content::patroni::{rate_dynamic_setting, without_nulls};
 use super::content::settings::compare_settings;
-use super::{Change, ChangeKind, Comparison, Difference};
-use crate::document::{Path, Source, plain, yaml};
+use super::{Change, ChangeKind, Comparison, Risk, RiskRating};
+use crate::document::{Source, plain, yaml};
+use crate::kubernetes::tree::{ObjectTree, str_or_empty};
+use crate::render::patroni::settings::RECORD_KEY;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet};
+use crate::state::datastores::DatastoreAnswers;
 use crate::state::{Dynamic, Server};
 
 /// The rendered configuration of a cluster in a region.
@@ -17,8 +17,41 @@ struct RenderedPatroniConfig {
     region: Option<String>,
     scope: String,
     artifact: String,
-    origin: Option<Path>,
+    /// The directory of its scripts in the rendered output, such as `home/patroni/main`.
+    directory: String,
+    /// The directory of its scripts on a host; `None` on Kubernetes.
+    host_directory: Option<String>,
     dcs: Value,
+}
+
+impl RenderedPatroniConfig {
+    fn name(&self) -> String {
+        format!("{}/{}", self.region.as_deref().unwrap_or_default(), self.scope)
+    }
+
+    fn apply_advice(&self) -> String {
+        match self.host_directory {
+            Some(_) => "run the playbook".to_owned(),
+            None => format!(
+                "apply the rendered output; if a difference remains, run {}/roll.sh",
+                self.directory
+            ),
+        }
+    }
+
+    fn overwrite_advice(&self) -> String {
+        match &self.host_directory {
+            Some(directory) => format!("run `sudo {directory}/settings.sh --overwrite` on a member"),
+            None => format!("run `{}/roll.sh --overwrite-settings`", self.directory),
+        }
+    }
+
+    fn restart_advice(&self) -> String {
+        match &self.host_directory {
+            Some(directory) => format!("run `sudo {directory}/restart.sh` on a member"),
+            None => format!("run {}/roll.sh", self.directory),
+        }
+    }
 }
 
 /// Compares the configuration of a living cluster with the rendered one.
@@ -56,44 +89,104 @@ pub(crate) fn compare_config(set: &ArtifactSet, live: &Dynamic) -> Result<Compar
             ),
         });
     };
-    let [deployed, wanted] = [&live.config, &rendered.dcs].map(|config| without_nulls(config.clone()));
-    let mut changes = compare_settings(&deployed, &wanted, &rate_dynamic_setting);
-    changes.retain(|change| {
-        !change
-            .before
-            .as_ref()
-            .zip(change.after.as_ref())
-            .is_some_and(|(a, b)| values_equal(a, b))
-    });
-    changes.iter_mut().for_each(add_command);
-    if changes.is_empty() {
-        return Ok(Comparison {
-            same: 1,
-            ..Comparison::default()
-        });
+    let mut deployed = live.config.clone();
+    let record = deployed.as_object_mut().and_then(|config| config.remove(RECORD_KEY));
+    let unapplied = record
+        .as_ref()
+        .and_then(decode_record)
+        .map(|applied| setting_changes(applied, &rendered.dcs));
+
+    let mut changes = setting_changes(deployed, &rendered.dcs);
+    for change in &mut changes {
+        add_advice(change, rendered, unapplied.as_deref());
     }
-    let difference = Difference {
-        region: rendered.region.clone(),
-        artifact: rendered.artifact.clone(),
-        subject: format!("Dynamic configuration of {}", rendered.scope),
-        what: ChangeKind::Changed,
-        changes,
-        origin: rendered.origin.clone(),
-        moved_from: None,
-        hunks: Vec::new(),
+    let subject = format!("Dynamic configuration of {}", rendered.scope);
+    Ok(Comparison::of_subject(&set[&rendered.artifact], subject, changes))
+}
+
+fn decode_record(record: &Value) -> Option<Value> {
+    let json = data_encoding::BASE64.decode(record.as_str()?.as_bytes()).ok()?;
+    serde_json::from_slice(&json).ok()
+}
+
+fn setting_changes(deployed: Value, rendered: &Value) -> Vec<Change> {
+    let mut changes = compare_settings(
+        &without_nulls(deployed),
+        &without_nulls(rendered.clone()),
+        &rate_dynamic_setting,
+    );
+    changes.retain(|change| match (&change.before, &change.after) {
+        (Some(before), Some(after)) => !values_equal(before, after),
+        // Patroni keeps a group, such as `slots`, after its last key is removed.
+        (Some(Value::Object(group)), None) => !group.is_empty(),
+        _ => true,
+    });
+    changes
+}
+
+/// Reads a member's `/patroni`, or its entry in `/cluster`.
+pub(super) fn pending_restart(status: &Value, how: &str) -> Option<Change> {
+    if status["pending_restart"] != true {
+        return None;
+    }
+
+    let names: Vec<&str> = status["pending_restart_reason"]
+        .entries()
+        .map(|(name, _)| name)
+        .collect();
+    let parameters = if names.is_empty() {
+        "a parameter".to_owned()
+    } else {
+        names.join(", ")
     };
-    Ok(Comparison {
-        differences: vec![difference],
-        ..Comparison::default()
-    })
+    let why = format!("PostgreSQL uses the old value of {parameters} until it restarts");
+    let is_replica = matches!(
+        str_or_empty(&status["role"]),
+        "replica" | "sync_standby" | "quorum_standby"
+    );
+    let risk = if is_replica {
+        Risk::RollingRestart
+    } else {
+        Risk::BriefOutage
+    };
+    Some(Change::between(
+        "pending_restart",
+        true,
+        false,
+        RiskRating::new(risk, why).by(how.to_owned()),
+    ))
+}
+
+/// Reports the pending restarts of the clusters that were read through their REST API, except those in `inspected`.
+pub(super) fn compare_rest_members(set: &ArtifactSet, answers: &DatastoreAnswers, inspected: &[String]) -> Comparison {
+    let mut all = Comparison::default();
+    for rendered in rendered_configs(set)
+        .iter()
+        .filter(|it| !inspected.contains(&it.artifact))
+    {
+        match answers.members.get(&rendered.name()) {
+            Some(Ok(members)) => {
+                for member in members {
+                    let subject = format!("Patroni member {}", str_or_empty(&member["name"]));
+                    let changes = Vec::from_iter(pending_restart(member, &rendered.restart_advice()));
+                    all.add(Comparison::of_subject(&set[&rendered.artifact], subject, changes));
+                }
+            }
+            Some(Err(why)) => all.add_gap(&format!("the pending restarts of {}", rendered.name()), why),
+            None => {}
+        }
+    }
+    all
 }
 
 /// A rendered cluster as a live source.
 pub(crate) struct Rest {
     /// The cluster's name and REST addresses. No addresses are known on Kubernetes.
     pub server: Server,
-    /// The display name.
-    pub shown: String,
+    /// The file that has its configuration.
+    pub artifact: String,
+    /// The directory of its scripts in the rendered output.
+    pub directory: String,
 }
 
 /// All rendered clusters, with the addresses of their members' REST API.
@@ -121,9 +214,10 @@ pub(crate) fn rest_endpoints(set: &ArtifactSet) -> Vec<Rest> {
             Some(format!("{scheme}://{}", text(config, "/restapi/connect_address")?))
         };
         let addresses = own.filter_map(|(_, config)| address(config)).collect();
-        let name = format!("{}/{}", rendered.region.as_deref().unwrap_or_default(), rendered.scope);
+        let name = rendered.name();
         Rest {
-            shown: format!("Patroni of {name}"),
+            artifact: rendered.artifact.clone(),
+            directory: rendered.directory.clone(),
             server: Server {
                 name,
                 addresses,
@@ -167,11 +261,16 @@ fn add_config(artifact: &Artifact, text: &str, all: &mut Vec<RenderedPatroniConf
         {
             continue;
         }
+        let origin = artifact.origins.first().map(ToString::to_string).unwrap_or_default();
+        let datastore = origin.split('.').nth(1).unwrap_or(scope);
+        let post_init = str_or_empty(&config["bootstrap"]["post_init"]);
+        let host_directory = post_init.rsplit_once('/').map_or(".", |(directory, _)| directory);
         all.push(RenderedPatroniConfig {
             region: artifact.region.clone(),
             scope: scope.to_owned(),
             artifact: artifact.path.clone(),
-            origin: artifact.origins.first().cloned(),
+            directory: format!("{}/patroni/{datastore}", artifact.region.as_deref().unwrap_or_default()),
+            host_directory: (artifact.kind == ArtifactKind::Patroni).then(|| host_directory.to_owned()),
             dcs: dcs.clone(),
         });
     }
@@ -183,7 +282,7 @@ fn parse_documents(path: &str, text: &str) -> Vec<Value> {
 }
 
 /// Whether Patroni and PostgreSQL read two values alike: `on` is true, `"10"` is 10.
-fn values_equal(a: &Value, b: &Value) -> bool {
+pub(super) fn values_equal(a: &Value, b: &Value) -> bool {
     let text = |value: &Value| match value {
         Value::String(text) => text.to_ascii_lowercase(),
         other => other.to_string(),
@@ -196,12 +295,45 @@ fn values_equal(a: &Value, b: &Value) -> bool {
     a == b || !(a.is_object() || b.is_object()) && truth(text(a)) == truth(text(b))
 }
 
-/// Says how to make a change in the running cluster, unless its rule has other advice.
-fn add_command(change: &mut Change) {
-    // Nothing records who wrote a setting, and no apply removes it.
-    if change.what == ChangeKind::Left {
+/// Names the command that removes a difference. `unapplied` lists the edits of the blueprint since settings.sh last
+/// merged it, and is `None` if settings.sh has never run.
+fn add_advice(change: &mut Change, rendered: &RenderedPatroniConfig, unapplied: Option<&[Change]>) {
+    let is_edit = unapplied.is_some_and(|edits| edits.iter().any(|edit| edit.at == change.at));
+    // An apply removes only the keys that an earlier apply has set.
+    if change.what == ChangeKind::Left && !is_edit {
         change.what = ChangeKind::Foreign(None);
     }
+    if is_kept_by_merge(change) {
+        advise_edit_config(change);
+        return;
+    }
+
+    let overwrite = rendered.overwrite_advice();
+    let advice = if is_edit {
+        rendered.apply_advice()
+    } else if unapplied.is_some() {
+        format!("an apply keeps the running value; set it in the blueprint, or {overwrite}")
+    } else {
+        format!("deploy the rendered output; if the difference remains, {overwrite}")
+    };
+    let how = match &change.graded.how {
+        Some(precaution) => format!("{precaution}; {advice}"),
+        None => advice,
+    };
+    change.graded.set_how(how);
+}
+
+/// settings.sh leaves these keys to maintenance, failovers and restores, even with `--overwrite`.
+fn is_kept_by_merge(change: &Change) -> bool {
+    match change.at.split('.').next() {
+        Some("pause" | "standby_cluster" | "ignore_slots") => true,
+        Some("slots") => matches!(change.what, ChangeKind::Foreign(_)),
+        _ => change.at == "postgresql.parameters.restore_command",
+    }
+}
+
+/// Says how to make a change by hand, unless its rule has other advice.
+fn advise_edit_config(change: &mut Change) {
     let at = &change.at;
     // Keep shell and terminal metacharacters out of suggested commands.
     let plain = at

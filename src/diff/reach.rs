@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::route53::ZoneFile;
 use super::{kubernetes, patroni, redis};
-use crate::blueprint::Blueprint;
+use crate::blueprint::{Blueprint, Region};
 use crate::render::{ArtifactKind, ArtifactSet};
 use crate::state::{Cluster, LiveKind, Server, Wanted, Zone};
 
@@ -18,12 +18,44 @@ pub struct Reach {
     pub unreached: Vec<String>,
 }
 
+/// The addresses of `--endpoint`, by kind and name.
+pub(crate) type LiveEndpoints = BTreeMap<(LiveKind, Option<String>), Vec<String>>;
+
 /// Resolves the sources of these kinds. `endpoints` overrides the known addresses, by kind and name or by kind alone.
 pub fn reach(
     blueprint: &Blueprint,
     set: &ArtifactSet,
     kinds: &[LiveKind],
     endpoints: &BTreeMap<(LiveKind, Option<String>), Vec<String>>,
+) -> Result<Reach, String> {
+    let mut reach = reach_outside_pods(blueprint, set, kinds, endpoints)?;
+    // `Wanted` cannot describe a server in a pod, so users of the library must pass a dump.
+    if kinds.contains(&LiveKind::Patroni) {
+        for rest in patroni::rest_endpoints(set) {
+            let name = rest.server.name;
+            if !reach.wanted.patroni.iter().any(|server| server.name == name) {
+                reach
+                    .unreached
+                    .push(format!("Patroni of {name} runs on Kubernetes, so it has no address"));
+            }
+        }
+    }
+    if kinds.contains(&LiveKind::Redis) {
+        for artifact in redis::node_addresses(set).1 {
+            reach.unreached.push(format!(
+                "the nodes of {artifact} run on Kubernetes, so they have no address"
+            ));
+        }
+    }
+    Ok(reach)
+}
+
+/// Like `reach`, for a caller that reads the datastores on Kubernetes in their pods.
+pub(crate) fn reach_outside_pods(
+    blueprint: &Blueprint,
+    set: &ArtifactSet,
+    kinds: &[LiveKind],
+    endpoints: &LiveEndpoints,
 ) -> Result<Reach, String> {
     let mut reach = Reach {
         wanted: Wanted::default(),
@@ -51,33 +83,21 @@ pub fn reach(
             .cloned()
     };
     if is_requested(LiveKind::Kubernetes) {
-        let with_objects = blueprint
-            .regions
-            .iter()
-            .filter(|region| kubernetes::has_objects(set, &region.name));
-        let several = with_objects.count() > 1;
         for region in &blueprint.regions {
             let objects: Vec<Value> = kubernetes::rendered_values(set, &region.name)?;
             if objects.is_empty() {
                 continue;
             }
-            let context = given(LiveKind::Kubernetes, &region.name).and_then(|contexts| contexts.into_iter().next());
-            // The current context is one cluster, and cannot be that of several regions.
-            if several && context.is_none() && region.spec.kube_context.is_none() {
-                reach.unreached.push(format!(
-                    "the cluster of {name} is unknown: set `regions.{name}.kubeContext`, pass `--endpoint \
-                     kubernetes/{name}=CONTEXT`, or select one `--region`",
-                    name = region.name
-                ));
-                continue;
+            match kube_context(blueprint, set, region, endpoints) {
+                Ok(context) => reach.wanted.clusters.push(Cluster {
+                    region: region.name.clone(),
+                    context,
+                    objects,
+                    kinds: kubernetes::prunable_kinds(),
+                    selector: kubernetes::label_selector(blueprint),
+                }),
+                Err(why) => reach.unreached.push(why),
             }
-            reach.wanted.clusters.push(Cluster {
-                region: region.name.clone(),
-                context: context.or_else(|| region.spec.kube_context.clone()),
-                objects,
-                kinds: kubernetes::prunable_kinds(),
-                selector: kubernetes::label_selector(blueprint),
-            });
         }
     }
     if is_requested(LiveKind::Route53) {
@@ -92,30 +112,16 @@ pub fn reach(
     if is_requested(LiveKind::Patroni) {
         for cluster in patroni::rest_endpoints(set) {
             let mut server = cluster.server;
-            let shown = cluster.shown;
             if let Some(addresses) = given(LiveKind::Patroni, &server.name) {
                 server.addresses = addresses;
             }
-            if server.addresses.is_empty() {
-                reach.unreached.push(format!(
-                    "{shown} runs on Kubernetes, so hagen has no address for it: run `patronictl show-config` in \
-                     one of its pods, and pass the output with `--against {}=FILE`",
-                    server.name
-                ))
-            } else {
-                reach.wanted.patroni.push(server)
+            if !server.addresses.is_empty() {
+                reach.wanted.patroni.push(server);
             }
         }
     }
     if is_requested(LiveKind::Redis) {
-        let (servers, inside) = redis::node_addresses(set);
-        reach.wanted.redis.extend(servers);
-        reach.unreached.extend(inside.into_iter().map(|artifact| {
-            format!(
-                "the nodes of {artifact} run on Kubernetes, so hagen has no address for them: run `redis-cli \
-                 CONFIG GET '*'` in a pod, and pass the output with `--against REGION=FILE`"
-            )
-        }));
+        reach.wanted.redis = redis::node_addresses(set).0;
     }
     for kind in kinds.iter().filter(|kind| !is_rendered(set, **kind)) {
         // A blueprint without records can still have leftovers in its zone.
@@ -125,6 +131,33 @@ pub fn reach(
         reach.unreached.push(format!("nothing is rendered for {}", kind.name()));
     }
     Ok(reach)
+}
+
+/// The context of a region's cluster. `None` is the current context.
+pub(super) fn kube_context(
+    blueprint: &Blueprint,
+    set: &ArtifactSet,
+    region: &Region,
+    endpoints: &LiveEndpoints,
+) -> Result<Option<String>, String> {
+    let name = &region.name;
+    let given = [Some(name.clone()), None]
+        .into_iter()
+        .find_map(|name| endpoints.get(&(LiveKind::Kubernetes, name))?.first());
+    let context = given.or(region.spec.kube_context.as_ref()).cloned();
+
+    // The current context is one cluster, and cannot be that of several regions.
+    let with_objects = blueprint
+        .regions
+        .iter()
+        .filter(|region| kubernetes::has_objects(set, &region.name));
+    if context.is_none() && with_objects.count() > 1 {
+        return Err(format!(
+            "the cluster of {name} is unknown: set `regions.{name}.kubeContext`, pass `--endpoint \
+             kubernetes/{name}=CONTEXT`, or select one `--region`"
+        ));
+    }
+    Ok(context)
 }
 
 /// Whether anything is rendered that a kind of source could show.

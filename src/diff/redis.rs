@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::content::redis::{affects_protection, rate_setting};
+use super::content::redis::{PROTECTIONS, affects_protection, rate_setting};
 use super::content::settings::compare_settings;
-use super::{Change, ChangeKind, Comparison, Difference};
-use crate::document::{Path, Source, plain, yaml};
+use super::{Change, ChangeKind, Comparison};
+use crate::blueprint::credential::SettingOwner;
+use crate::document::{Source, plain, yaml};
 use crate::knowledge::quantities::redis_size;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet};
 use crate::state::{Node, Server};
@@ -16,7 +17,6 @@ use crate::state::{Node, Server};
 struct RenderedRedisConfig {
     region: Option<String>,
     artifact: String,
-    origin: Option<Path>,
     settings: BTreeMap<String, String>,
 }
 
@@ -77,41 +77,33 @@ pub(crate) fn compare_node(set: &ArtifactSet, live: &Node) -> Result<Comparison,
         ));
     };
     let changes = setting_changes(&rendered.settings, &live.settings);
-    if changes.is_empty() {
-        return Ok(Comparison {
-            same: 1,
-            ..Comparison::default()
-        });
-    }
     let node = ["cluster-announce-hostname", "cluster-announce-ip", "bind"]
         .into_iter()
         .find_map(|key| rendered.settings.get(key));
     let port = ["cluster-announce-port", "port"]
         .into_iter()
         .find_map(|key| rendered.settings.get(key).filter(|port| *port != "0"));
-    let difference = Difference {
-        region: rendered.region.clone(),
-        artifact: rendered.artifact.clone(),
-        subject: format!(
-            "Redis node {}:{}",
-            node.map_or("", String::as_str),
-            port.or_else(|| rendered.settings.get("tls-port"))
-                .map_or("", String::as_str)
-        ),
-        what: ChangeKind::Changed,
-        changes,
-        origin: rendered.origin.clone(),
-        moved_from: None,
-        hunks: Vec::new(),
-    };
-    Ok(Comparison {
-        differences: vec![difference],
-        ..Comparison::default()
-    })
+    let subject = format!(
+        "Redis node {}:{}",
+        node.map_or("", String::as_str),
+        port.or_else(|| rendered.settings.get("tls-port"))
+            .map_or("", String::as_str)
+    );
+    Ok(Comparison::of_subject(&set[&rendered.artifact], subject, changes))
 }
 
-fn setting_changes(rendered: &BTreeMap<String, String>, live: &BTreeMap<String, String>) -> Vec<Change> {
-    let is_seen = |(name, _): &(&String, &String)| !UNSEEN.contains(&name.as_str());
+fn is_compared(name: &str) -> bool {
+    !UNSEEN.contains(&name) && !SettingOwner::Redis.is_secret_setting(name)
+}
+
+/// The settings that [`setting_changes`] needs from a node. None of them holds a password.
+pub(super) fn compared_names(rendered: &BTreeMap<String, String>) -> Vec<&str> {
+    let names: BTreeSet<&str> = rendered.keys().map(String::as_str).chain(PROTECTIONS).collect();
+    names.into_iter().filter(|name| is_compared(name)).collect()
+}
+
+pub(super) fn setting_changes(rendered: &BTreeMap<String, String>, live: &BTreeMap<String, String>) -> Vec<Change> {
+    let is_seen = |(name, _): &(&String, &String)| is_compared(name);
     let wanted: Value = rendered
         .iter()
         .filter(is_seen)
@@ -135,6 +127,13 @@ fn setting_changes(rendered: &BTreeMap<String, String>, live: &BTreeMap<String, 
 /// Whether nodes are rendered.
 pub(crate) fn is_rendered(set: &ArtifactSet) -> bool {
     !rendered_nodes(set).is_empty()
+}
+
+/// Whether nodes are rendered in other files than these.
+pub(super) fn is_rendered_outside(set: &ArtifactSet, artifacts: &[String]) -> bool {
+    rendered_nodes(set)
+        .iter()
+        .any(|node| !artifacts.contains(&node.artifact))
 }
 
 /// The rendered nodes on hosts as live sources, and the files of those that run on Kubernetes.
@@ -209,8 +208,16 @@ fn rendered_nodes(set: &ArtifactSet) -> Vec<RenderedRedisConfig> {
     all
 }
 
-/// Parses a node's directives. Repeated ones, such as `save`, are joined.
 fn parse_config(artifact: &Artifact, text: &str) -> RenderedRedisConfig {
+    RenderedRedisConfig {
+        region: artifact.region.clone(),
+        artifact: artifact.path.clone(),
+        settings: parse_settings(text),
+    }
+}
+
+/// Parses a node's directives. Repeated ones, such as `save`, are joined.
+pub(super) fn parse_settings(text: &str) -> BTreeMap<String, String> {
     let mut settings: BTreeMap<String, String> = BTreeMap::new();
     for line in text
         .lines()
@@ -227,12 +234,7 @@ fn parse_config(artifact: &Artifact, text: &str) -> RenderedRedisConfig {
             })
             .or_insert_with(|| value.to_owned());
     }
-    RenderedRedisConfig {
-        region: artifact.region.clone(),
-        artifact: artifact.path.clone(),
-        origin: artifact.origins.first().cloned(),
-        settings,
-    }
+    settings
 }
 
 /// A value as it is compared: sizes in bytes, classes of clients by name.

@@ -14,6 +14,8 @@ pub(crate) mod image;
 pub(crate) mod keys;
 pub(crate) mod migration_sources;
 pub(crate) mod placeholders;
+#[cfg(feature = "live")]
+pub(crate) mod prometheus_login;
 pub(crate) mod provisioners;
 pub(crate) mod quantities;
 pub(crate) mod redis_clients;

@@ -126,6 +126,16 @@ impl CommandCall {
         Self::curl(5, &["--get", "--data-urlencode", &format!("query={query}"), &url])
     }
 
+    /// Whether hagen's own command queries Prometheus. The words decide, because saved plans have no other mark.
+    #[cfg(feature = "live")]
+    pub(crate) fn queries_prometheus(&self) -> bool {
+        let [program, .., url] = &self.words[..] else {
+            return false;
+        };
+        let is_query = url.ends_with("/api/v1/query") || url.ends_with("/api/v1/query_range");
+        program == "curl" && is_query && !self.beside_blueprint
+    }
+
     /// The command as a person types it into bash.
     pub(crate) fn shell_line(&self) -> String {
         let word = |word: &String| match word.as_str() {

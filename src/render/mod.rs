@@ -27,7 +27,7 @@ mod machines;
 mod manifest;
 pub(crate) mod migrate;
 mod patch;
-mod patroni;
+pub(crate) mod patroni;
 pub(crate) mod recovery;
 mod redis;
 pub(crate) mod restore;

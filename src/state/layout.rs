@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::datastores::OpenSlots;
+
 /// The layout of a cluster as one of its nodes sees it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Layout {
@@ -77,6 +79,18 @@ fn parse_node_line(line: &str) -> Option<Member> {
     })
 }
 
+/// Finds `[SLOT->-ID]` and `[SLOT-<-ID]` in the output of `CLUSTER NODES`. A node shows only its own open slots.
+pub(crate) fn parse_open_slots(text: &str) -> OpenSlots {
+    let parse_slot = |word: &str| word.strip_prefix('[')?.split('-').next()?.parse::<u16>().ok();
+    let mut open = OpenSlots::new();
+    for (id, rest) in text.lines().filter_map(|line| line.split_once(' ')) {
+        for slot in rest.split_whitespace().filter_map(parse_slot) {
+            open.entry(id.to_owned()).or_default().insert(slot);
+        }
+    }
+    open
+}
+
 fn parse_slot_range(text: &str) -> Option<(u16, u16)> {
     let (first, last) = text.split_once('-').unwrap_or((text, text));
     Some((first.parse().ok()?, last.parse().ok()?))
@@ -128,7 +142,6 @@ pub(crate) fn parse_shards(value: &Value) -> Option<Vec<Member>> {
 }
 
 /// Parses `INFO replication` of a non-cluster node. A primary serves all slots.
-#[cfg(feature = "live")]
 pub(crate) fn parse_replication(text: &str, address: &str) -> Option<Member> {
     let (host, port) = address.rsplit_once(':')?;
     let host = host.trim_matches(['[', ']']);
@@ -146,7 +159,7 @@ pub(crate) fn parse_replication(text: &str, address: &str) -> Option<Member> {
         port: port.parse().ok()?,
         slots: if primary.is_none() { vec![ALL_SLOTS] } else { Vec::new() },
         primary,
-        failed: false,
+        failed: value("master_link_status") == Some("down"),
     })
 }
 

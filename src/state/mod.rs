@@ -1,10 +1,11 @@
 //! Reads the deployed state from saved command output and previously rendered trees. A source's kind is detected from
 //! its content.
 
+pub(crate) mod datastores;
 mod dump;
 mod git;
 mod kustomize;
-mod layout;
+pub(crate) mod layout;
 #[cfg(feature = "live")]
 pub mod live;
 pub mod merge;

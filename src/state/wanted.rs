@@ -7,15 +7,15 @@ use serde_json::Value;
 /// A kind of live source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
 pub enum LiveKind {
-    /// The API server of each region's cluster, by kubeconfig and context.
+    /// The API server of each region's cluster, by kubeconfig and context, and the datastores in its pods.
     Kubernetes,
     /// The hosted zone and the health checks, with the credentials that the AWS SDK finds.
     Route53,
     /// The rules that each Prometheus has loaded.
     Prometheus,
-    /// The dynamic configuration of each Patroni cluster on hosts.
+    /// The dynamic configuration and the pending restarts of each Patroni cluster.
     Patroni,
-    /// The settings of each Redis node on hosts.
+    /// The settings of each Redis node and sentinel, and the layout of the slots.
     Redis,
 }
 

@@ -676,16 +676,9 @@ fn the_layout_of_redis_is_compared_by_who_serves_what() {
     };
     shell.write("nodes.txt", &nodes(None));
     shell.run("diff hosts.yaml --against nodes.txt").exits(0);
+    // A failover is no difference.
     shell.write("nodes.txt", &nodes(Some(1)));
-    let printed = shell.run("diff hosts.yaml --against nodes.txt").exits(1).out;
-    assert!(
-        printed.contains("shards[1].primary: \"redis-6\" -> \"redis-2\"") && printed.contains("[failover]"),
-        "{printed}"
-    );
-    assert!(
-        printed.contains("failback.sh") && !printed.contains("replicas"),
-        "{printed}"
-    );
+    shell.run("diff hosts.yaml --against nodes.txt").exits(0);
     // One that is gone, one that failed, one that nobody declared.
     let lines: Vec<String> = nodes(None).lines().skip(1).map(str::to_owned).collect();
     let text = lines
@@ -715,6 +708,21 @@ fn the_layout_of_redis_is_compared_by_who_serves_what() {
         printed.contains("these nodes belong to no rendered Redis cluster"),
         "{printed}"
     );
+}
+
+#[test]
+fn only_kubernetes_names_the_datastores_that_it_leaves_out() {
+    let shell = rendered_minimal();
+    shell
+        .run("diff blueprint.yaml --against out --only kubernetes")
+        .exits(0)
+        .prints("objects of postgres.main: add `postgres`")
+        .lacks("no difference");
+    shell
+        .run("diff blueprint.yaml --against out --only kubernetes,postgres")
+        .exits(0)
+        .prints("no difference")
+        .lacks("not compared");
 }
 
 #[test]
@@ -748,14 +756,10 @@ fn live_sources_that_do_not_answer_are_named() {
     }
     shell.write("minimal.yaml", MINIMAL);
     // Each requested kind needs its own data; another kind does not make up for it.
-    let printed = shell
-        .run("diff minimal.yaml --live redis,patroni --timeout 2s")
+    super::live::run_with(&shell, "KUBECONFIG=missing", "diff minimal.yaml --live redis,patroni")
         .exits(2)
-        .err;
-    assert!(
-        printed.contains("nothing is rendered for redis") && printed.contains("Patroni of home/"),
-        "{printed}"
-    );
+        .prints("nothing is rendered for redis")
+        .prints("kubernetes/home: no file of KUBECONFIG exists");
     let printed = shell
         .run("diff two.yaml --live prometheus --endpoint prometheus=http://127.0.0.1:1 --timeout 2s")
         .exits(2)

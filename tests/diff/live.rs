@@ -115,7 +115,7 @@ fn start_tls_server(shell: &Shell) -> RecordingServer {
     RecordingServer::start(Some(config.unwrap().into()))
 }
 
-fn with_platform() -> Shell {
+pub(super) fn with_platform() -> Shell {
     let shell = Shell::with_blueprint(include_str!("../../blueprints/agentic-platform.yaml"));
     shell.write(
         ".aws/config",
@@ -125,7 +125,7 @@ fn with_platform() -> Shell {
 }
 
 /// Runs hagen with only these variables, given as `NAME=VALUE` words.
-fn run_with(shell: &Shell, variables: &str, line: &str) -> RunResult {
+pub(super) fn run_with(shell: &Shell, variables: &str, line: &str) -> RunResult {
     let mut command = shell.command(line);
     command
         .env_clear()
@@ -138,7 +138,7 @@ fn run_with(shell: &Shell, variables: &str, line: &str) -> RunResult {
     RunResult::new(line, command.stdin(Stdio::null()).output().unwrap())
 }
 
-fn write_kubeconfig(shell: &Shell, cluster: &str, user: &str) {
+pub(super) fn write_kubeconfig(shell: &Shell, cluster: &str, user: &str) {
     let text = format!(
         "current-context: a\nclusters: [{{name: a, cluster: {{{cluster}}}}}]\nusers: [{{name: a, user: {{{user}}}}}]\n\
          contexts: [{{name: a, context: {{cluster: a, user: a}}}}]\n"

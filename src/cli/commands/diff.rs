@@ -7,6 +7,7 @@ use crate::blueprint::Blueprint;
 use crate::cli::args::Diff;
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure, paths};
+use crate::diff::datastores::InspectedDatastores;
 use crate::diff::regression::{Regression, find_regressions};
 use crate::diff::{Comparison, DiffSources, Masks, Options, compare_all, ready};
 use crate::env::clock;
@@ -45,11 +46,13 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
     let (mut state, terraform, mut source_errors) = state::read_all(&args.against, owner);
     state.set_default_namespace(&blueprint.namespace);
     let mut unreached = Vec::new();
+    let mut datastores = InspectedDatastores::default();
     if let Some(kinds) = &args.live {
         let live = live::query_sources(args, kinds, blueprint, &set)?;
         state.deployed.extend(live.state.deployed);
         source_errors.extend(live.errors);
         unreached = live.unreached;
+        datastores = live.datastores;
     }
     let previous = args
         .previous
@@ -68,6 +71,7 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         DiffSources {
             state: &state,
             terraform: &terraform,
+            datastores,
             previous: previous.as_ref(),
         },
         (options, args.manager()),

@@ -8,15 +8,18 @@ use clap::ValueEnum as _;
 use crate::blueprint::Blueprint;
 use crate::cli::Failure;
 use crate::cli::args::Diff;
-use crate::diff::{Reach, is_rendered, reach};
+use crate::diff::datastores::{DatastoreInspection, InspectedDatastores, ReadRequirements};
+use crate::diff::{Reach, is_rendered, reach_outside_pods};
 use crate::env::{Env as _, Os};
 use crate::render::ArtifactSet;
+use crate::state::datastores::{DatastoreAnswers, DatastoreQueries};
 use crate::state::running::ListedNamespace;
 use crate::state::{LiveKind, QueryOptions, SourceError, State};
 
 /// The result of querying the live sources.
 pub(super) struct LiveQueryResult {
     pub state: State,
+    pub datastores: InspectedDatastores,
     /// The sources that failed.
     pub errors: Vec<SourceError>,
     /// Notes on sources that could not be queried and were not explicitly requested.
@@ -26,17 +29,17 @@ pub(super) struct LiveQueryResult {
 /// Queries the sources of these kinds, or of all kinds if none is given.
 pub(super) fn query_sources(
     args: &Diff,
-    kinds: &[LiveKind],
+    requested: &[LiveKind],
     blueprint: &Blueprint,
     set: &ArtifactSet,
 ) -> Result<LiveQueryResult, Failure> {
-    let named = !kinds.is_empty();
+    let named = !requested.is_empty();
     // By default, query only the kinds that are rendered.
     let all = LiveKind::value_variants()
         .iter()
         .copied()
         .filter(|kind| is_rendered(set, *kind));
-    let kinds: Vec<LiveKind> = if named { kinds.to_vec() } else { all.collect() };
+    let kinds: Vec<LiveKind> = if named { requested.to_vec() } else { all.collect() };
     let mut endpoints: BTreeMap<_, Vec<String>> = BTreeMap::new();
     for endpoint in &args.endpoints {
         endpoints
@@ -44,11 +47,26 @@ pub(super) fn query_sources(
             .or_default()
             .push(endpoint.address.clone());
     }
-    let Reach { wanted, unreached } = reach(blueprint, set, &kinds, &endpoints).map_err(Failure::new)?;
-    let (state, mut errors) = run_queries(args.manager(), &wanted, QueryOptions { timeout: args.timeout })?;
+    let Reach { wanted, mut unreached } =
+        reach_outside_pods(blueprint, set, &kinds, &endpoints).map_err(Failure::new)?;
+    let inspection = DatastoreInspection::new(blueprint, set, &kinds, &endpoints);
+    if !kinds.contains(&LiveKind::Kubernetes) {
+        unreached.extend_from_slice(&inspection.unreached);
+    }
+
+    let options = QueryOptions { timeout: args.timeout };
+    let (state, answers, mut errors) = run_queries(args.manager(), &wanted, &inspection.queries, options)?;
+    let required = ReadRequirements {
+        kinds: requested,
+        // `--ready` fails for a stopped pod by itself, with status 1.
+        accepts_differences: (args.max_risk.is_some() || args.fail_on_regression) && !args.ready,
+    };
+    let mut datastores = inspection.compare(&state, answers, required);
+    errors.append(&mut datastores.errors);
     if !named {
         return Ok(LiveQueryResult {
             state,
+            datastores,
             errors,
             unreached,
         });
@@ -62,6 +80,7 @@ pub(super) fn query_sources(
     }));
     Ok(LiveQueryResult {
         state,
+        datastores,
         errors,
         unreached: Vec::new(),
     })
@@ -72,13 +91,21 @@ pub(super) fn query_sources(
 fn run_queries(
     manager: &str,
     wanted: &crate::state::Wanted,
+    datastores: &DatastoreQueries,
     manner: QueryOptions,
-) -> Result<(State, Vec<SourceError>), Failure> {
-    Ok(crate::state::live::query_as(manager, wanted, manner))
+) -> Result<(State, DatastoreAnswers, Vec<SourceError>), Failure> {
+    Ok(crate::state::live::query_with_datastores(
+        manager, wanted, datastores, manner,
+    ))
 }
 
 #[cfg(not(feature = "live"))]
-fn run_queries(_: &str, _: &crate::state::Wanted, _: QueryOptions) -> Result<(State, Vec<SourceError>), Failure> {
+fn run_queries(
+    _: &str,
+    _: &crate::state::Wanted,
+    _: &DatastoreQueries,
+    _: QueryOptions,
+) -> Result<(State, DatastoreAnswers, Vec<SourceError>), Failure> {
     Err(missing_feature("--live"))
 }
 

@@ -68,6 +68,7 @@ pub(super) fn outdated_pods(
     rendered: &Value,
     live: &Value,
     shown: &[&Value],
+    is_live: bool,
 ) -> Option<Result<Change, String>> {
     let status = |key: &str| live.pointer(&format!("/status/{key}")).and_then(Value::as_i64);
     let pods = status("replicas")?;
@@ -114,16 +115,26 @@ pub(super) fn outdated_pods(
             .iter()
             .any(|change| change.after.is_some())
     };
-    if !old.iter().any(differs) {
+    // That comparison misses whatever an edit has removed, such as a sidecar. So the live pod of a datastore is
+    // excused only if a requested restart explains the new revision.
+    let is_unexplained = |pod: &&&Value| {
+        const RESTART: &str = "/metadata/annotations/kubectl.kubernetes.io~1restartedAt";
+        is_live && subject.holds_data() && pod.pointer(RESTART) == live["spec"]["template"].pointer(RESTART)
+    };
+    if !old.iter().any(|pod| differs(pod) || is_unexplained(pod)) {
         return Some(Err(format!("{waits}; a restart would not change what runs there")));
     }
+
+    let names: Vec<String> = old.iter().map(|pod| text(pod, "/metadata/name")).collect();
+    let mut rating = restart_rating(subject);
+    rating.why = format!("an old revision runs in {}; {}", names.join(", "), rating.why).into();
     Some(Ok(Change {
         at: "status.updatedReplicas".to_owned(),
         what: ChangeKind::Changed,
         before: Some(updated.into()),
         after: Some(pods.into()),
         owner: None,
-        graded: restart_rating(subject),
+        graded: rating,
     }))
 }
 

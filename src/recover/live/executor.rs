@@ -11,10 +11,25 @@ use super::judge::{evaluate_output, failure_reason, is_silence};
 use super::own_output::quote_output;
 use crate::diff::Masks;
 use crate::env::process::{ProcessExit, ProcessOutput};
+use crate::knowledge::prometheus_login::PROMETHEUS_HEADERS;
 use crate::procedure::call::{CommandCall, Expect, POD, StepCheck};
 
 /// In characters. The journal keeps the message, and must fit into a ConfigMap.
 const MAX_SCRIPT_MESSAGE: usize = 8000;
+
+/// curl reads the headers from its input, so the login appears in no plan, journal or list of processes.
+fn with_prometheus_login(call: &CommandCall) -> CommandCall {
+    let mut headers = Vec::new();
+    for (variable, header) in PROMETHEUS_HEADERS {
+        let value = std::env::var(variable).unwrap_or_default();
+        // A second line would become another header.
+        headers.extend(value.trim().lines().next().map(|value| format!("{header}: {value}\n")));
+    }
+    if headers.is_empty() {
+        return call.clone();
+    }
+    call.clone().with_args(&["--header", "@-"]).with_stdin(headers.concat())
+}
 
 /// Runs commands in the plan's or the blueprint's directory.
 pub(crate) struct CommandExecutor {
@@ -50,6 +65,9 @@ impl CommandExecutor {
         }
         if let Some(pod_query) = &call.pods_of {
             return self.run_in_listed_pods(call, pod_query);
+        }
+        if call.queries_prometheus() {
+            return self.run_once(&with_prometheus_login(call), POD);
         }
         if call.pods.is_empty() {
             // The placeholder is replaced with itself, so the arguments stay as they are.

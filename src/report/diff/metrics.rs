@@ -70,6 +70,11 @@ pub fn metrics(report: &DiffReport<'_>, blueprint: &str, error_count: usize, now
         vec![(String::new(), error_count as u64)],
     );
     family(
+        "hagen_diff_uncompared",
+        "Parts of datastores that were not compared, for example for lack of a permission.",
+        vec![(String::new(), report.comparison.gap_count() as u64)],
+    );
+    family(
         "hagen_diff_last_run_timestamp_seconds",
         "When the comparison was made.",
         vec![(String::new(), now)],

@@ -84,7 +84,7 @@ impl DiffReport<'_> {
             return "nothing was compared".to_owned();
         }
         if all.is_empty() {
-            return format!("no difference; {} unchanged", self.comparison.same);
+            return self.format_agreement();
         }
         let count = |name: &str| {
             let is = |d: &&Difference| d.what.name() == name && d.moved_from.is_none();
@@ -110,6 +110,18 @@ impl DiffReport<'_> {
             self.comparison.same,
             self.format_risks()
         )
+    }
+
+    /// The notes go to another stream, so this line must itself say what the lack of differences is worth.
+    fn format_agreement(&self) -> String {
+        let same = self.comparison.same;
+        if !self.unread.is_empty() || self.comparison.gap_count() > 0 {
+            format!("incomplete: {same} unchanged, but some parts were not compared")
+        } else if self.comparison.unknown.is_empty() {
+            format!("no difference; {same} unchanged")
+        } else {
+            format!("no difference; {same} unchanged; the notes say what was not compared")
+        }
     }
 
     fn format_risks(&self) -> String {

@@ -1,20 +1,22 @@
 //! Prometheus and Patroni, which answer in JSON over HTTP; and the Pushgateway, which metrics are pushed to.
 
 use std::env;
-use std::time::Duration;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{anyhow, bail};
 use serde_json::Value;
-use ureq::http::HeaderValue;
+use ureq::http::{HeaderMap, HeaderValue, StatusCode};
 use ureq::tls::{Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, parse_pem};
 use ureq::{Agent, Proxy, RequestBuilder};
 
 use super::super::{QueryOptions, SourceError};
 use super::proxy::ProxyConvention;
 use super::tls::ClientTlsFiles;
+use crate::knowledge::prometheus_login::PROMETHEUS_HEADERS;
+use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 
 const MAX_RESPONSE_BYTES: u64 = 32 << 20;
-/// Applies to unreachable and busy servers.
+/// Applies to unreachable and failing servers. A server that throttles is tried until the timeout.
 const MAX_ATTEMPTS: u32 = 3;
 /// Doubles with each retry.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(250);
@@ -22,15 +24,14 @@ const INITIAL_BACKOFF: Duration = Duration::from_millis(250);
 /// Environment variables, each with the header that it sets.
 type HeaderVariables = &'static [(&'static str, &'static str)];
 
-const PROMETHEUS_HEADERS: HeaderVariables = &[
-    ("HAGEN_PROMETHEUS_AUTHORIZATION", "Authorization"),
-    ("HAGEN_PROMETHEUS_TENANT", "X-Scope-OrgID"),
-];
 const PATRONI_HEADERS: HeaderVariables = &[("HAGEN_PATRONI_AUTHORIZATION", "Authorization")];
 const PUSH_HEADERS: HeaderVariables = &[("HAGEN_PUSH_AUTHORIZATION", "Authorization")];
 
 /// A client, with the certificates that the environment names.
-pub(crate) struct JsonHttpClient(Agent);
+pub(crate) struct JsonHttpClient {
+    agent: Agent,
+    timeout: Duration,
+}
 
 impl JsonHttpClient {
     pub(crate) fn new(options: QueryOptions) -> Result<Self, SourceError> {
@@ -44,12 +45,26 @@ impl JsonHttpClient {
             .proxy(None)
             .tls_config(tls)
             .build();
-        Ok(Self(config.into()))
+        Ok(Self {
+            agent: config.into(),
+            timeout: options.timeout,
+        })
     }
 
     /// The groups of rules that a Prometheus has loaded.
     pub(crate) fn fetch_rules(&self, source: &str, addresses: &[String]) -> Result<Vec<Value>, SourceError> {
-        let mut response = self.get_from_any(source, addresses, "/api/v1/rules", PROMETHEUS_HEADERS)?;
+        let (mut response, _) = self.get_from_any(source, addresses, "/api/v1/rules", PROMETHEUS_HEADERS)?;
+        // Thanos answers with 200 although a ruler is down. The rules of that ruler would look as if they were missing.
+        let warnings: Vec<&str> = array_or_empty(&response["warnings"]).iter().map(str_or_empty).collect();
+        if !warnings.is_empty() {
+            let why = format!("the list of rules may be incomplete: {}", warnings.join("; "));
+            return Err(SourceError::new(
+                source,
+                why,
+                "resolve the server's warning, and compare again",
+            ));
+        }
+
         let groups = response
             .pointer_mut("/data/groups")
             .and_then(Value::as_array_mut)
@@ -63,9 +78,13 @@ impl JsonHttpClient {
         })
     }
 
-    /// The dynamic configuration of a Patroni cluster, from the first member that answers.
-    pub(crate) fn fetch_patroni_config(&self, source: &str, addresses: &[String]) -> Result<Value, SourceError> {
-        let response = self.get_from_any(source, addresses, "/config", PATRONI_HEADERS)?;
+    /// The dynamic configuration of a Patroni cluster, and the URL of the first member that answers.
+    pub(crate) fn fetch_patroni_config(
+        &self,
+        source: &str,
+        addresses: &[String],
+    ) -> Result<(Value, String), SourceError> {
+        let (response, base) = self.get_from_any(source, addresses, "/config", PATRONI_HEADERS)?;
         if response.get("loop_wait").or_else(|| response.get("ttl")).is_none() {
             let hint = "does the REST API of Patroni answer at this address?";
             return Err(SourceError::new(
@@ -74,17 +93,29 @@ impl JsonHttpClient {
                 hint,
             ));
         }
-        Ok(response)
+        Ok((response, base))
     }
 
-    /// Returns the response of the first address that succeeds.
+    /// The members of a Patroni cluster, with their pending restarts.
+    pub(crate) fn fetch_patroni_members(&self, base: &str) -> Result<Vec<Value>, String> {
+        let url = format!("{}/cluster", base.trim_end_matches('/'));
+        let response = self
+            .get_with_retries(&url, PATRONI_HEADERS)
+            .map_err(|why| format!("{url}: {why}"))?;
+        response["members"]
+            .as_array()
+            .cloned()
+            .ok_or_else(|| format!("{url} lists no members"))
+    }
+
+    /// Returns the response and the URL of the first address that succeeds.
     fn get_from_any(
         &self,
         source: &str,
         addresses: &[String],
         path: &str,
         headers: HeaderVariables,
-    ) -> Result<Value, SourceError> {
+    ) -> Result<(Value, String), SourceError> {
         let mut failures = Vec::new();
         for address in addresses {
             let base = if address.contains("://") {
@@ -94,7 +125,7 @@ impl JsonHttpClient {
             };
             let url = format!("{}{path}", base.trim_end_matches('/'));
             match self.get_with_retries(&url, headers) {
-                Ok(response) => return Ok(response),
+                Ok(response) => return Ok((response, base)),
                 Err(why) => failures.push(format!("{url}: {why}{}", proxy_note(&url))),
             }
         }
@@ -113,9 +144,14 @@ impl JsonHttpClient {
     }
 
     fn get_with_retries(&self, url: &str, headers: HeaderVariables) -> anyhow::Result<Value> {
-        let mut pause = INITIAL_BACKOFF;
-        for last in (0..MAX_ATTEMPTS).map(|attempt| attempt + 1 == MAX_ATTEMPTS) {
-            let why = match prepare_request(self.0.get(url), url, headers)?.call() {
+        let began = Instant::now();
+        let mut backoff = INITIAL_BACKOFF;
+        let mut attempts = 0;
+        loop {
+            attempts += 1;
+            let mut pause = backoff;
+            let mut is_throttled = false;
+            let why = match prepare_request(self.agent.get(url), url, headers)?.call() {
                 Ok(mut response) if response.status().is_success() => {
                     return response
                         .body_mut()
@@ -125,27 +161,43 @@ impl JsonHttpClient {
                         .map_err(Into::into);
                 }
                 Ok(response) if matches!(response.status().as_u16(), 429 | 502 | 503 | 504) => {
+                    let requested = retry_after(response.headers());
+                    is_throttled = requested.is_some() || response.status() == StatusCode::TOO_MANY_REQUESTS;
+                    pause = pause.max(requested.unwrap_or_default());
                     format!("the server answers {}", response.status())
                 }
                 Ok(response) => bail!("the server answers {}", response.status()),
                 Err(error @ (ureq::Error::ConnectionFailed | ureq::Error::Io(_))) => error.to_string(),
                 Err(error) => return Err(error.into()),
             };
-            if last {
-                bail!("{why}, {MAX_ATTEMPTS} times");
+            if is_throttled && pause > self.timeout.saturating_sub(began.elapsed()) {
+                bail!("{why}, and the next attempt in {pause:?} would exceed `--timeout`");
+            }
+            if !is_throttled && attempts >= MAX_ATTEMPTS {
+                bail!("{why}, {attempts} times");
             }
             std::thread::sleep(pause);
-            pause *= 2;
+            backoff *= 2;
         }
-        Err(anyhow!("no request was sent"))
     }
+}
+
+/// The header has either seconds or a date.
+fn retry_after(headers: &HeaderMap) -> Option<Duration> {
+    let text = headers.get("retry-after")?.to_str().ok()?.trim();
+    if let Ok(seconds) = text.parse() {
+        return Some(Duration::from_secs(seconds));
+    }
+    let timestamp = chrono::DateTime::parse_from_rfc2822(text).ok()?.timestamp();
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?;
+    Some(Duration::from_secs(timestamp.try_into().ok()?).saturating_sub(now))
 }
 
 /// PUTs metrics to a Pushgateway group, replacing its previous ones.
 pub fn push(url: &str, text: &str, options: QueryOptions) -> Result<(), SourceError> {
     let client = JsonHttpClient::new(options)?;
     let hint = "use the URL of a Pushgateway group: http://HOST:9091/metrics/job/hagen_diff";
-    let request = prepare_request(client.0.put(url), url, PUSH_HEADERS)
+    let request = prepare_request(client.agent.put(url), url, PUSH_HEADERS)
         .map_err(|why| SourceError::new(url, why, "correct that variable"))?;
     match request.header("Content-Type", "text/plain; version=0.0.4").send(text) {
         Ok(response) if response.status().is_success() => Ok(()),

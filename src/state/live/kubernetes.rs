@@ -5,6 +5,7 @@
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
 use kube::Client;
@@ -24,55 +25,15 @@ pub(super) const MAX_CONCURRENT_REQUESTS: usize = 16;
 const MAX_PAGES: u32 = 400;
 /// The most objects of one page.
 const PAGE_SIZE: u32 = 500;
+/// The pauses before the second and the third attempt of a request whose connection fails.
+const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_millis(400)];
 const PODS_FORBIDDEN_NOTE: &str = "hagen may not list pods and NetworkPolicies, so it cannot tell whether other pods \
     would be cut off, or what the pods that wait for a restart are running";
-
-/// Queries the clusters concurrently.
-pub(crate) async fn query_clusters(
-    clusters: &[Cluster],
-    options: QueryOptions,
-    manager: &str,
-) -> (Vec<Dump>, Vec<SourceError>) {
-    let results: Vec<_> = stream::iter(clusters)
-        .map(|cluster| query_cluster(cluster, options, manager))
-        .buffered(MAX_CONCURRENT_REQUESTS)
-        .collect()
-        .await;
-    let mut dumps = Vec::new();
-    let mut errors = Vec::new();
-    for (dump, problems) in results {
-        dumps.extend(dump);
-        errors.extend(problems);
-    }
-    (dumps, errors)
-}
 
 #[derive(Clone)]
 pub(super) struct DiscoveredKind {
     pub resource: ApiResource,
     pub namespaced: bool,
-}
-
-async fn query_cluster(cluster: &Cluster, options: QueryOptions, manager: &str) -> (Option<Dump>, Vec<SourceError>) {
-    let source = format!("kubernetes/{}", cluster.region);
-    let hint = "select the file with KUBECONFIG, and the context with `regions.NAME.kubeContext` or \
-                `--endpoint kubernetes/NAME=CONTEXT`";
-    let (client, proxy) = match build_client(&source, cluster.context.as_deref(), hint, options.timeout).await {
-        Ok(connection) => connection,
-        Err(problem) => return (None, vec![problem]),
-    };
-    let reader = ClusterReader {
-        client,
-        proxy,
-        options,
-        manager: manager.to_owned(),
-        source,
-        narrowed: Cell::new(false),
-    };
-    match reader.read_cluster(cluster).await {
-        Ok((dump, problems)) => (Some(dump), problems),
-        Err(problem) => (None, vec![problem]),
-    }
 }
 
 /// The server's message, or else the error chain.
@@ -114,6 +75,26 @@ impl ClusterReader {
         })
     }
 
+    pub(super) async fn connect_to_region(
+        region: &str,
+        context: Option<&str>,
+        options: QueryOptions,
+        manager: &str,
+    ) -> Result<Self, SourceError> {
+        let source = format!("kubernetes/{region}");
+        let hint = "select the file with KUBECONFIG, and the context with `regions.NAME.kubeContext` or \
+                    `--endpoint kubernetes/NAME=CONTEXT`";
+        let (client, proxy) = build_client(&source, context, hint, options.timeout).await?;
+        Ok(Self {
+            client,
+            proxy,
+            options,
+            manager: manager.to_owned(),
+            source,
+            narrowed: Cell::new(false),
+        })
+    }
+
     pub(super) fn connection_error(&self, error: &kube::Error) -> SourceError {
         let route = self
             .proxy
@@ -123,7 +104,7 @@ impl ClusterReader {
         SourceError::new(&self.source, error_message(error), hint)
     }
 
-    async fn read_cluster(&self, cluster: &Cluster) -> Result<(Dump, Vec<SourceError>), SourceError> {
+    pub(super) async fn read_cluster(&self, cluster: &Cluster) -> Result<(Dump, Vec<SourceError>), SourceError> {
         let (kinds, mut problems) = self.discover_kinds(cluster).await?;
         let mut objects: BTreeMap<ObjectId, Value> = BTreeMap::new();
         let mut unlisted = FailureSummary::default();
@@ -246,7 +227,7 @@ impl ClusterReader {
         for (version, kind) in all {
             let (group, number) = version.split_once('/').unwrap_or(("", &version));
             let gvk = GroupVersionKind::gvk(group, number, &kind);
-            let known = match self.with_timeout(discovery::pinned_kind(&self.client, &gvk)).await {
+            let known = match self.request(|| discovery::pinned_kind(&self.client, &gvk)).await {
                 Ok((resource, capabilities)) => Some(DiscoveredKind {
                     resource,
                     namespaced: capabilities.scope == Scope::Namespaced,
@@ -326,7 +307,7 @@ impl ClusterReader {
             namespaced: true,
         };
         let api = Api::<DynamicObject>::namespaced_with(self.client.clone(), &id.namespace, &known.resource);
-        let object = self.with_timeout(api.get(&id.name)).await.ok()?;
+        let object = self.request(|| api.get(&id.name)).await.ok()?;
         Some((id, with_type_meta(object, &known)))
     }
 
@@ -371,12 +352,12 @@ impl ClusterReader {
         let mut all = Vec::new();
         let mut params = ListParams::default().labels(selector).limit(PAGE_SIZE);
         for _ in 0..MAX_PAGES {
-            let page = match self.with_timeout(api.list(&params)).await {
+            let page = match self.request(|| api.list(&params)).await {
                 // The continue token expired. List again without pagination.
                 Err(error) if is_code(&error, 410) => {
                     all.clear();
                     params = ListParams::default().labels(selector);
-                    self.with_timeout(api.list(&params)).await?
+                    self.request(|| api.list(&params)).await?
                 }
                 other => other?,
             };
@@ -413,7 +394,7 @@ impl ClusterReader {
         };
         let live = match listed.get(&id) {
             Some(live) => live.clone(),
-            None => match self.with_timeout(api.get_opt(&id.name)).await {
+            None => match self.request(|| api.get_opt(&id.name)).await {
                 Ok(Some(live)) => with_type_meta(live, known),
                 Ok(None) => {
                     let made = self.dry_run_apply(&api, &id, rendered, known).await;
@@ -439,7 +420,7 @@ impl ClusterReader {
         // Somebody wrote it between the two answers: the newer one is what was judged.
         let version = |object: &Value| object.pointer("/metadata/resourceVersion").cloned();
         let live = match &outcome {
-            Ok(applied) if version(applied) != version(&live) => match self.with_timeout(api.get(&id.name)).await {
+            Ok(applied) if version(applied) != version(&live) => match self.request(|| api.get(&id.name)).await {
                 Ok(newer) => with_type_meta(newer, known),
                 Err(_) => live,
             },
@@ -465,10 +446,8 @@ impl ClusterReader {
             field_manager: Some(self.manager.clone()),
             ..PatchParams::default()
         };
-        match self
-            .with_timeout(api.patch(&id.name, &params, &Patch::Apply(rendered)))
-            .await
-        {
+        let patch = Patch::Apply(rendered);
+        match self.request(|| api.patch(&id.name, &params, &patch)).await {
             Ok(applied) => Ok(with_type_meta(applied, known)),
             Err(kube::Error::Api(status)) if matches!(status.code, 400 | 409 | 413 | 422) => {
                 Err(DryRunError::Rejected(status.message.clone()))
@@ -489,17 +468,32 @@ impl ClusterReader {
         }
     }
 
-    pub(super) async fn with_timeout<T>(
-        &self,
-        request: impl Future<Output = Result<T, kube::Error>>,
-    ) -> Result<T, kube::Error> {
-        match tokio::time::timeout(self.options.timeout, request).await {
+    /// Sends a request that changes nothing. The timeout covers all of its attempts.
+    pub(super) async fn request<T, F>(&self, send: impl Fn() -> F) -> Result<T, kube::Error>
+    where
+        F: Future<Output = Result<T, kube::Error>>,
+    {
+        match tokio::time::timeout(self.options.timeout, send_with_retries(send)).await {
             Ok(answer) => answer,
             Err(_) => Err(kube::Error::Service(
                 format!("no answer within {:?}", self.options.timeout).into(),
             )),
         }
     }
+}
+
+/// kube repeats a request that the server throttles, but not one whose connection a load balancer closes.
+async fn send_with_retries<T, F>(send: impl Fn() -> F) -> Result<T, kube::Error>
+where
+    F: Future<Output = Result<T, kube::Error>>,
+{
+    for pause in RETRY_PAUSES {
+        match send().await {
+            Err(kube::Error::HyperError(_) | kube::Error::Service(_)) => tokio::time::sleep(pause).await,
+            answer => return answer,
+        }
+    }
+    send().await
 }
 
 /// Adds the ConfigMaps that the variables and volumes anywhere below a value refer to.

@@ -9,14 +9,17 @@ mod kubeconfig;
 mod kubernetes;
 mod login_plugin;
 mod namespace;
+mod pods;
 mod proxy;
 mod redis;
+mod regions;
 mod route53;
 mod tls;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use super::{Deployed, Dynamic, HAGEN, Layout, Loaded, Member, Node, QueryOptions, SourceError, State, Wanted};
+use super::datastores::{DatastoreAnswers, DatastoreQueries, OpenSlots};
+use super::{Deployed, Dynamic, HAGEN, Layout, Loaded, Node, QueryOptions, SourceError, State, Wanted};
 
 pub use http::push;
 
@@ -27,12 +30,26 @@ pub fn query(wanted: &Wanted, options: QueryOptions) -> (State, Vec<SourceError>
 
 /// Like `query`, with another field manager for the dry runs.
 pub fn query_as(manager: &str, wanted: &Wanted, options: QueryOptions) -> (State, Vec<SourceError>) {
+    let (state, _, errors) = query_with_datastores(manager, wanted, &DatastoreQueries::default(), options);
+    (state, errors)
+}
+
+/// Like `query_as`, and also asks the running datastores.
+pub(crate) fn query_with_datastores(
+    manager: &str,
+    wanted: &Wanted,
+    datastores: &DatastoreQueries,
+    options: QueryOptions,
+) -> (State, DatastoreAnswers, Vec<SourceError>) {
     let mut state = State::default();
+    let mut answers = DatastoreAnswers::default();
     let mut errors = Vec::new();
     let started = run_to_end(async {
-        let (dumps, problems) = kubernetes::query_clusters(&wanted.clusters, options, manager).await;
-        state.deployed.extend(dumps.into_iter().map(Deployed::Kubernetes));
-        errors.extend(problems);
+        for region in regions::query_regions(&wanted.clusters, &datastores.regions, options, manager).await {
+            state.deployed.extend(region.dump.map(Deployed::Kubernetes));
+            answers.regions.extend(region.survey);
+            errors.extend(region.errors);
+        }
         if let Some(zone) = &wanted.zone {
             let (deployed, problems) = route53::query_zone(zone, options).await;
             state.deployed.extend(deployed);
@@ -42,12 +59,16 @@ pub fn query_as(manager: &str, wanted: &Wanted, options: QueryOptions) -> (State
     errors.extend(started.err());
     if !wanted.prometheus.is_empty() || !wanted.patroni.is_empty() {
         match http::JsonHttpClient::new(options) {
-            Ok(client) => query_http_sources(&client, wanted, &mut state, &mut errors),
+            Ok(client) => query_http_sources(&client, wanted, &mut state, &mut answers, &mut errors),
             Err(problem) => errors.push(problem),
         }
     }
-    query_redis_nodes(wanted, options, &mut state, &mut errors);
-    (state, errors)
+    answers.open_slots = query_redis_nodes(wanted, options, &mut state, &mut errors);
+    for sentinel in &datastores.sentinels {
+        let answer = redis::query_sentinel(sentinel, options);
+        answers.sentinels.insert(sentinel.artifact.clone(), answer);
+    }
+    (state, answers, errors)
 }
 
 /// Lists these kinds, each with its API group, in one namespace of a cluster.
@@ -80,6 +101,7 @@ fn query_http_sources(
     client: &http::JsonHttpClient,
     wanted: &Wanted,
     state: &mut State,
+    answers: &mut DatastoreAnswers,
     errors: &mut Vec<SourceError>,
 ) {
     for server in &wanted.prometheus {
@@ -95,7 +117,10 @@ fn query_http_sources(
     for server in &wanted.patroni {
         let source = format!("patroni/{}", server.name);
         match client.fetch_patroni_config(&source, &server.addresses) {
-            Ok(config) => {
+            Ok((config, address)) => {
+                answers
+                    .members
+                    .insert(server.name.clone(), client.fetch_patroni_members(&address));
                 let name = Some(server.name.clone());
                 state.deployed.push(Deployed::Patroni(Dynamic { source, name, config }));
             }
@@ -104,7 +129,13 @@ fn query_http_sources(
     }
 }
 
-fn query_redis_nodes(wanted: &Wanted, options: QueryOptions, state: &mut State, errors: &mut Vec<SourceError>) {
+fn query_redis_nodes(
+    wanted: &Wanted,
+    options: QueryOptions,
+    state: &mut State,
+    errors: &mut Vec<SourceError>,
+) -> OpenSlots {
+    let mut open_slots = OpenSlots::new();
     let mut seen: Vec<Layout> = Vec::new();
     let mut standalone: BTreeMap<(Option<String>, String), Layout> = BTreeMap::new();
     for (server, address) in wanted
@@ -116,15 +147,14 @@ fn query_redis_nodes(wanted: &Wanted, options: QueryOptions, state: &mut State, 
         let name = (!server.name.is_empty()).then(|| server.name.clone());
         match redis::query_node(&source, address, server.tls, options) {
             Ok(info) => {
-                // All nodes of a cluster report the same layout, so keep only the first.
-                let ids = |nodes: &[Member]| nodes.iter().map(|node| node.id.clone()).collect::<BTreeSet<_>>();
-                let nodes = info.nodes.unwrap_or_default();
-                if !nodes.is_empty() && !seen.iter().any(|known| !ids(&known.nodes).is_disjoint(&ids(&nodes))) {
-                    seen.push(Layout {
+                open_slots.extend(info.open_slots);
+                if let Some(nodes) = info.nodes {
+                    let view = Layout {
                         source: source.clone(),
                         name: name.clone(),
                         nodes,
-                    });
+                    };
+                    add_cluster_view(&mut seen, view);
                 }
                 // Under Sentinel a node knows only its primary, so group the nodes by primary.
                 if let Some(member) = info.standalone {
@@ -152,6 +182,22 @@ fn query_redis_nodes(wanted: &Wanted, options: QueryOptions, state: &mut State, 
     state
         .deployed
         .extend(seen.into_iter().chain(standalone.into_values()).map(Deployed::Layout));
+    open_slots
+}
+
+/// Keeps one layout for each cluster. Its nodes report the same layout, but only some may remember a removed node.
+fn add_cluster_view(clusters: &mut Vec<Layout>, mut view: Layout) {
+    let knows = |layout: &Layout, id: &str| layout.nodes.iter().any(|node| node.id == id);
+    match clusters
+        .iter_mut()
+        .find(|known| view.nodes.iter().any(|node| knows(known, &node.id)))
+    {
+        Some(known) => {
+            view.nodes.retain(|node| !knows(known, &node.id));
+            known.nodes.extend(view.nodes);
+        }
+        None => clusters.push(view),
+    }
 }
 
 /// An error with what caused it: the outermost one alone often says nothing.

@@ -129,8 +129,8 @@ fn pod_environment_namespace(object: &Value) -> Option<&str> {
 /// A request for a kind that does not exist is denied too, so only discovery tells a gap from a missing operator.
 async fn discover_served(reader: &ClusterReader, kinds: &[(&str, &str)]) -> Result<Vec<DiscoveredKind>, kube::Error> {
     let client = &reader.client;
-    let mut lists = vec![reader.with_timeout(client.list_core_api_resources("v1")).await];
-    let groups = reader.with_timeout(client.list_api_groups());
+    let mut lists = vec![reader.request(|| client.list_core_api_resources("v1")).await];
+    let groups = reader.request(|| client.list_api_groups());
     let groups = if lists[0].is_ok() {
         groups.await?.groups
     } else {
@@ -141,7 +141,7 @@ async fn discover_served(reader: &ClusterReader, kinds: &[(&str, &str)]) -> Resu
         .filter(|group| kinds.iter().any(|(name, _)| *name == group.name));
     // The server sorts the versions of a group by preference.
     let requests = stream::iter(wanted.flat_map(|group| &group.versions))
-        .map(|version| reader.with_timeout(client.list_api_group_resources(&version.group_version)));
+        .map(|version| reader.request(|| client.list_api_group_resources(&version.group_version)));
     lists.extend(requests.buffered(MAX_CONCURRENT_REQUESTS).collect::<Vec<_>>().await);
     let mut served = BTreeMap::new();
     for list in lists {

@@ -12,6 +12,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 
+use super::super::datastores::{OpenSlots, SentinelQuery};
 use super::super::{Member, QueryOptions, SourceError, layout};
 use super::tls::ClientTlsFiles;
 
@@ -25,22 +26,43 @@ pub(crate) struct RedisNodeInfo {
     pub settings: BTreeMap<String, String>,
     /// The reply to `CLUSTER NODES`; `None` outside a cluster.
     pub nodes: Option<Vec<Member>>,
+    pub open_slots: OpenSlots,
     /// The replication state of a non-cluster node.
     pub standalone: Option<Member>,
 }
 
-/// The timeout covers the whole exchange, so a slow trickle fails too.
+type RedisConnection = BufReader<Box<dyn ReadWrite>>;
+
 pub(crate) fn query_node(
     source: &str,
     address: &str,
     tls: bool,
     options: QueryOptions,
 ) -> Result<RedisNodeInfo, SourceError> {
+    let at = address.to_owned();
+    exchange(address, tls, options, move |stream| fetch_info(stream, &at))
+        .map_err(|why| SourceError::new(source, why, HINT))
+}
+
+/// The reply to `SENTINEL MASTER`.
+pub(crate) fn query_sentinel(query: &SentinelQuery, options: QueryOptions) -> Result<BTreeMap<String, String>, String> {
+    let datastore = query.datastore.clone();
+    let ask = move |mut stream: RedisConnection| fetch_pairs(&mut stream, &["SENTINEL", "MASTER", &datastore]);
+    exchange(&query.address, query.tls, options, ask)
+}
+
+/// The timeout covers the whole exchange, so a slow trickle fails too.
+fn exchange<T: Send + 'static>(
+    address: &str,
+    tls: bool,
+    options: QueryOptions,
+    ask: impl FnOnce(RedisConnection) -> anyhow::Result<T> + Send + 'static,
+) -> Result<T, String> {
     let (done, waiting) = mpsc::channel();
     let at = address.to_owned();
     thread::spawn(move || {
         // The receiver may have timed out.
-        let _ = done.send(connect(&at, tls, options).and_then(|stream| fetch_info(stream, &at)));
+        let _ = done.send(connect(&at, tls, options).and_then(log_in).and_then(ask));
     });
     let result = waiting
         .recv_timeout(options.timeout)
@@ -49,8 +71,7 @@ pub(crate) fn query_node(
         let why = error.to_string();
         // The server may echo the password.
         let password = env::var("REDISCLI_AUTH").ok().filter(|password| !password.is_empty());
-        let why = password.map_or_else(|| why.clone(), |password| why.replace(&password, "(secret)"));
-        SourceError::new(source, why, HINT)
+        password.map_or_else(|| why.clone(), |password| why.replace(&password, "(secret)"))
     })
 }
 
@@ -128,7 +149,7 @@ fn wrap_tls(stream: TcpStream, address: &str) -> anyhow::Result<Box<dyn ReadWrit
     Ok(Box::new(StreamOwned::new(connection, stream)))
 }
 
-fn fetch_info(stream: Box<dyn ReadWrite>, address: &str) -> anyhow::Result<RedisNodeInfo> {
+fn log_in(stream: Box<dyn ReadWrite>) -> anyhow::Result<RedisConnection> {
     let mut stream = BufReader::new(stream);
     if let Some(password) = env::var("REDISCLI_AUTH").ok().filter(|password| !password.is_empty()) {
         let user = env::var("HAGEN_REDIS_USER").ok().filter(|user| !user.is_empty());
@@ -140,18 +161,28 @@ fn fetch_info(stream: Box<dyn ReadWrite>, address: &str) -> anyhow::Result<Redis
         send_command(&mut stream, &words)?;
         read_reply(&mut stream)?;
     }
-    send_command(&mut stream, &["CONFIG", "GET", "*"])?;
-    let texts = read_reply(&mut stream)?;
-    let pairs = texts.chunks(2).filter_map(|pair| match pair {
-        [name, value] => Some((name.clone(), value.clone())),
-        _ => None,
-    });
-    let settings: BTreeMap<String, String> = pairs.collect();
+    Ok(stream)
+}
+
+/// Sends a command in whose reply names and values alternate.
+fn fetch_pairs(stream: &mut RedisConnection, words: &[&str]) -> anyhow::Result<BTreeMap<String, String>> {
+    send_command(stream, words)?;
+    let texts = read_reply(stream)?;
+    Ok(texts
+        .chunks_exact(2)
+        .map(|pair| (pair[0].clone(), pair[1].clone()))
+        .collect())
+}
+
+fn fetch_info(mut stream: RedisConnection, address: &str) -> anyhow::Result<RedisNodeInfo> {
+    let settings = fetch_pairs(&mut stream, &["CONFIG", "GET", "*"])?;
+    let mut open_slots = OpenSlots::new();
     let mut nodes = None;
     let mut standalone = None;
     if settings.get("cluster-enabled").is_some_and(|value| value == "yes") {
         send_command(&mut stream, &["CLUSTER", "NODES"])?;
         let text = read_reply(&mut stream)?.into_iter().next().unwrap_or_default();
+        open_slots = layout::parse_open_slots(&text);
         nodes = Some(layout::parse_nodes(&text).context("its reply to CLUSTER NODES cannot be parsed")?);
     } else {
         send_command(&mut stream, &["INFO", "replication"])?;
@@ -161,11 +192,12 @@ fn fetch_info(stream: Box<dyn ReadWrite>, address: &str) -> anyhow::Result<Redis
     Ok(RedisNodeInfo {
         settings,
         nodes,
+        open_slots,
         standalone,
     })
 }
 
-fn send_command(stream: &mut BufReader<Box<dyn ReadWrite>>, words: &[&str]) -> anyhow::Result<()> {
+fn send_command(stream: &mut RedisConnection, words: &[&str]) -> anyhow::Result<()> {
     let mut text = format!("*{}\r\n", words.len());
     words
         .iter()

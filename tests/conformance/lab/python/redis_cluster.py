@@ -228,7 +228,7 @@ def hagen_diff_live(cluster):
         for variable, key in (("CA", "ca-cert"), ("CERT", "cert"), ("KEY", "key")):
             environment[f"HAGEN_TLS_{variable}"] = cluster.setting(first, f"tls-{key}-file")
     changes, looked = hagen_diff(cluster, "--live", "redis", environment=environment)
-    check(looked == len(cluster.nodes) + 1, f"hagen diff --live redis looked at {looked}")
+    check(looked == len(cluster.nodes) + len(cluster.roles.get("sentinels", [])) + 1, f"hagen diff --live redis looked at {looked}")
     return changes
 
 
