@@ -1,6 +1,8 @@
 //! Names the script that finishes a change after the apply. The rules for single fields know neither the region nor
 //! the datastore, so their advice has a placeholder for its path.
 
+use std::collections::BTreeSet;
+
 use super::{Change, Difference, Risk};
 use crate::blueprint::raw::Replication;
 use crate::blueprint::{Blueprint, Postgres};
@@ -32,9 +34,40 @@ pub(super) fn name_scripts(blueprint: &Blueprint, set: &ArtifactSet, difference:
             }
         }
         if let Some(redis) = redis {
+            if is_redis_pod_setting(change) && change.graded.risk == Risk::RollingRestart {
+                change.graded.set_how(format!("after the apply, run `{REDIS_ROLL}`"));
+            }
             fill_in(change, REDIS_ROLL, &format!("{region}/redis/{}/roll.sh", redis.name));
         }
         fill_in(change, KUSTOMIZATION, &format!("{region}/kubernetes"));
+    }
+}
+
+/// One note for each roll.sh that the advice names, because a long report would bury the command.
+pub(super) fn closing_notes(set: &ArtifactSet, differences: &[Difference]) -> Vec<String> {
+    let changes = differences.iter().flat_map(|difference| &difference.changes);
+    let advice: BTreeSet<&str> = changes.filter_map(|change| change.graded.how.as_deref()).collect();
+
+    let mut notes = Vec::new();
+    for script in set.keys().filter(|path| path.ends_with("/roll.sh")) {
+        let options: BTreeSet<&str> = advice.iter().filter_map(|how| script_options(how, script)).collect();
+        if !options.is_empty() {
+            notes.push(format!("after the apply, run `{script}{}`", String::from_iter(options)));
+        }
+    }
+    notes
+}
+
+/// The options that follow the script in the advice, with their leading space. `None` if it is not named.
+fn script_options<'a>(how: &'a str, script: &str) -> Option<&'a str> {
+    // The path of the region `east` is also the end of that of `us-east`.
+    let (_, rest) = how
+        .split_once(script)
+        .filter(|(start, _)| start.ends_with([' ', '`']))?;
+    if rest.starts_with(" --") {
+        rest.split('`').next()
+    } else {
+        Some("")
     }
 }
 
@@ -74,6 +107,11 @@ fn is_sender_limit(change: &Change) -> bool {
 fn is_local_setting(change: &Change) -> bool {
     let setting = change.at.split_once("patroni.yml");
     setting.is_some_and(|(_, path)| !path.contains(".bootstrap"))
+}
+
+/// Whether it changes redis.conf in the ConfigMap of a node.
+fn is_redis_pod_setting(change: &Change) -> bool {
+    change.at.starts_with("data[\"redis.conf\"]")
 }
 
 /// Where restart.sh is installed, if the cluster runs on hosts.

@@ -16,6 +16,7 @@ mod migration;
 mod moves;
 mod ready;
 mod redirects;
+mod resharding;
 mod retries;
 mod stand_in;
 mod takeover;

@@ -25,7 +25,10 @@ const OF_ALL: [&str; 7] = [
 const INSIDE: [&str; 3] = ["column", "purpose", "replication"];
 
 /// Read by templates of earlier releases only: whoever copied one still renders with it.
-const EARLIER: [&str; 10] = [
+const EARLIER: [&str; 13] = [
+    "old_subscriber",
+    "own_slot",
+    "failback_name",
     "listeners",
     "fellows",
     "fence",

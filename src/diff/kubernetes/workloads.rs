@@ -146,6 +146,7 @@ fn rate_grown_volume(field: &ChangedField<'_>) -> Option<RiskRating> {
     let command = match field.subject.part? {
         StorePart::Postgres | StorePart::Etcd if changes_pods => format!("{PATRONI_ROLL} --apply {KUSTOMIZATION}"),
         StorePart::Postgres | StorePart::Etcd => PATRONI_ROLL.to_owned(),
+        StorePart::Redis if changes_pods => format!("{REDIS_ROLL} --apply {KUSTOMIZATION}"),
         StorePart::Redis => REDIS_ROLL.to_owned(),
         StorePart::Proxy
         | StorePart::Backup

@@ -263,7 +263,6 @@ fn roll_context<'a>(redis: &Redis, script: &'a PodScript, objects: &'a RedisObje
     let revisions = objects.nodes.iter().map(|node| RedisNodeRevision {
         name: &node.name,
         rendered: &node.rendered,
-        configuration: &node.digest,
     });
     RedisRollScript {
         script,
@@ -274,8 +273,6 @@ fn roll_context<'a>(redis: &Redis, script: &'a PodScript, objects: &'a RedisObje
         bootstrap: &objects.bootstrap,
         storage: &objects.storage,
         storage_class: objects.storage_class.as_deref().unwrap_or_default(),
-        memory: &objects.memory,
-        grace: objects.grace,
         list_nodes: format!("{} cluster nodes", super::local_client(redis)),
         count_keys: format!("{} dbsize", super::local_client(redis)),
     }
@@ -410,16 +407,14 @@ fn objects_context(
     objects
 }
 
-/// Identifies the pod template of a node. The part after the dot covers the values that roll.sh sets by itself if the
-/// API server has refused the StatefulSet for its larger volume. The part before the dot covers all other values.
+/// Identifies the pod template of a node. It leaves out the size of the volume, which roll.sh sets by itself.
 fn rendered_digest(objects: &RedisObjects, node: &NodeContext) -> String {
-    let needs_apply = short_digest(&(
+    short_digest(&(
         (&objects.image, &objects.pull_secrets, &objects.priority_class),
         (&objects.cpu, objects.port, &objects.peer, &objects.exporter),
         (&node.labels, node.pinned, &node.volumes),
-    ));
-    let set_by_roll = short_digest(&(&node.digest, &objects.memory, objects.grace));
-    format!("{needs_apply}.{set_by_roll}")
+        (&node.digest, &objects.memory, objects.grace),
+    ))
 }
 
 /// A Job cannot be changed, so another content is another name, and applying the same again does nothing.

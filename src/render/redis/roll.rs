@@ -32,21 +32,17 @@ pub(super) struct RedisRollScript<'a, Script> {
     pub(super) storage: &'a str,
     /// Empty for the default class.
     pub(super) storage_class: &'a str,
-    /// The memory limit of the container.
-    pub(super) memory: &'a str,
-    pub(super) grace: u64,
     /// A shell command that prints the number of keys in the container of a node.
     pub(super) count_keys: String,
     /// A shell command that prints `CLUSTER NODES` there.
     pub(super) list_nodes: String,
 }
 
-/// The digests in the annotations of a node's StatefulSet.
+/// The digest in the annotations of a node's StatefulSet.
 #[derive(Serialize)]
 pub(super) struct RedisNodeRevision<'a> {
     pub(super) name: &'a str,
     pub(super) rendered: &'a str,
-    pub(super) configuration: &'a str,
 }
 
 /// Labels as the value of kubectl's `--selector`.

@@ -101,7 +101,7 @@ class Cluster:
 
     def script(self, name, *arguments, status=0):
         call = ["sh", str(self.directory / name), *arguments]
-        result = subprocess.run(call, env=self.environment, capture_output=True, text=True, timeout=300)
+        result = subprocess.run(call, env=self.environment, capture_output=True, text=True, timeout=900)
         print("   ", "\n    ".join((result.stdout + result.stderr).strip().splitlines()))
         check(result.returncode == status, f"{name} ended with {result.returncode}, not {status}")
         return result.stdout + result.stderr

@@ -1,0 +1,33 @@
+"""Redis under Sentinel gains replicas, and loses them while one of them is the primary. A client writes meanwhile."""
+from nodes_redis import await_jobs, back_up, deploy, edit, restore, roll
+from nodes_system import ROOT, System, Writer
+
+
+class CrowdedSystem(System):
+    """Five pods must fit on the lab's three nodes, so their required anti-affinity names a label that no node has."""
+
+    def hagen(self, command, *arguments, status=0):
+        template = "templates/redis/kubernetes.yaml.tera"
+        text = (ROOT / template).read_text().replace("- topologyKey: kubernetes.io/hostname", "- topologyKey: example.com/absent")
+        (self.directory / template).parent.mkdir(parents=True, exist_ok=True)
+        (self.directory / template).write_text(text)
+        return super().hagen(command, *arguments, "--templates", "templates", status=status)
+
+
+def trial(system):
+    system = CrowdedSystem(system.directory)
+    deploy(system, "{topology: sentinel, shards: null, replicasPerShard: 2}")
+    writer = Writer(system, "redis.sessions")
+
+    edit(system, "{replicasPerShard: 4, layout: {home: [[3@zone-a, 1@zone-b, 2@zone-c, 0@zone-a, 4@zone-b]]}}")
+    system.apply()
+    roll(system, writer, nodes=5)
+
+    # The API server refuses the StatefulSets for their larger volumes.
+    edit(system, "{replicasPerShard: 2, layout: null, memory: 300Mi, storage: {size: 3Gi}}")
+    system.apply(status=1)
+    await_jobs(system)
+    saved = writer.acknowledged()
+    back_up(system)
+    roll(system, writer, nodes=3)
+    restore(system, writer, saved)
