@@ -335,10 +335,15 @@ pub(crate) fn compare_all(
     redis_departures::rate_departures(blueprint, &mut all.differences);
     lasting::rate_lasting_effects(blueprint, set, terraform.is_empty(), &mut all.differences);
     all.differences = renames::merge_renames(all.differences);
-    all.differences
-        .extend(moves::compare_nodes(blueprint, set, state, &dumps));
+    let moved_nodes = moves::compare_nodes(blueprint, set, state, &dumps);
+    // An output that moves nodes must not be applied, so no note may tell how to finish it.
+    let needs_finishing = !all.is_first && moved_nodes.is_empty();
+    all.differences.extend(moved_nodes);
     all.differences.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
     all.differences.iter_mut().for_each(|difference| masks.hide(difference));
+    if needs_finishing {
+        all.notes.extend(finishing::closing_notes(set, &all.differences));
+    }
     all
 }
 

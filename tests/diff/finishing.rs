@@ -16,7 +16,8 @@ fn expect_report(blueprint: &str, edits: &[(&str, &str)], risk: &str, advice: &s
     let run = shell.run("diff b.yaml --against out --format json");
     let report: Value = serde_json::from_str(&run.out).unwrap();
     assert_eq!(report["risk"], risk, "{edits:?}: {report:#}");
-    run.prints(advice).lacks("REGION/");
+    assert!(report["notes"].to_string().contains(advice), "{}", report["notes"]);
+    run.lacks("REGION/");
 }
 
 #[test]

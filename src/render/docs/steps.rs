@@ -49,6 +49,8 @@ struct Wait {
 #[derive(Serialize)]
 struct MemberUpdateSteps {
     name: String,
+    roll: String,
+    /// This and the next three are the manual steps, which copies of earlier templates print.
     behind: String,
     list: String,
     delete: String,
@@ -304,6 +306,7 @@ impl RegionCommands<'_> {
             .then(|| format!("./{script}"));
         MemberUpdateSteps {
             name: cluster.name.clone(),
+            roll: format!("./{}/patroni/{}/roll.sh", self.region.name, cluster.name),
             behind: format!(
                 "{inside} get statefulset/{} --output=jsonpath='{{.status.updateRevision}}' && {inside} get pods \
                  --selector={selector} --label-columns=controller-revision-hash",

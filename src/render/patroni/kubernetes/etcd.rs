@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::roll::RolledSet;
+use super::applied::RolledSet;
 use super::site::{self, PatroniPart, PatroniPodSite, TLS_DIR, env_from_field, read_only_mount, volume_mount};
 use crate::blueprint::units::Bytes;
 use crate::blueprint::{names, raw};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::roll::{self, RolledSet};
+use super::applied::{self, RolledSet};
 use super::site::{
     self, BACKUP_TLS_DIR, KEYS_DIR, NoVariables, PatroniPart, PatroniPodSite, Reload, SOCKET_DIR, TLS_DIR,
     env_from_field, env_value, read_only_mount, volume_mount,
@@ -243,7 +243,7 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) -> Opt
 
     // An annotation renders the file, so it must follow the file's parts.
     set.annotate(jobs);
-    roll::annotate_config(site, jobs);
+    applied::annotate_config(site, jobs);
     Some(set)
 }
 

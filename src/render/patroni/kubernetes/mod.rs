@@ -5,6 +5,7 @@
 //! times assume this. Otherwise, which requires the Kubernetes API as DCS, the Services select on Patroni's role label,
 //! and a promoted member removes the label from its dead predecessor.
 
+mod applied;
 mod backup;
 mod etcd;
 mod members;
