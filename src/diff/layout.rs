@@ -1,7 +1,7 @@
 //! Compares the declared layout of Redis (roles.json) with the running nodes.
 //!
-//! The nodes of each shard must replicate each other, and serve about the shard's share of the slots. It does not
-//! matter which node is the primary or which slots it serves, because failovers and resharding change both.
+//! The nodes of each shard must replicate its declared primary, and serve about the shard's share of the slots. It does
+//! not matter which slots those are, because every resharding changes them.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,17 +25,23 @@ pub(super) struct Declared<'a> {
     value: Value,
     /// The path of the script that makes the nodes follow the layout.
     script: String,
+    /// The path of the script that restores the declared primaries.
+    failback_script: String,
 }
 
 impl<'a> Declared<'a> {
     pub(super) fn in_directory(set: &'a ArtifactSet, directory: &str) -> Option<Self> {
         let artifact = set.get(&format!("{directory}/roles.json"))?;
         // Only Kubernetes has roll.sh.
-        let scripts = ["roll.sh", "reshard.sh", "bootstrap.sh"].map(|name| format!("{directory}/{name}"));
+        let first_rendered = |names: [&str; 2]| {
+            let paths = names.map(|name| format!("{directory}/{name}"));
+            paths.into_iter().find(|path| set.contains_key(path))
+        };
         Some(Self {
             artifact,
             value: serde_json::from_str(&artifact.text).ok()?,
-            script: scripts.into_iter().find(|path| set.contains_key(path))?,
+            script: first_rendered(["roll.sh", "reshard.sh"]).unwrap_or_else(|| format!("{directory}/bootstrap.sh")),
+            failback_script: first_rendered(["roll.sh", "failback.sh"])?,
         })
     }
 
@@ -209,7 +215,20 @@ impl RunningLayout<'_> {
         }
 
         let Some(primary) = primary else { return changes };
-        names.remove(&self.display_name(primary));
+        let current = self.display_name(primary);
+        // The declared primaries are spread over the zones. After failovers, one zone may hold a majority of them.
+        if shard["primary"] != current {
+            let rating = RiskRating::new(Risk::Failover, "a failover made another node the primary of the shard")
+                .by(format!("run {}", self.declared.failback_script));
+            changes.push(Change::between(
+                format!("{at}.primary"),
+                current.as_str(),
+                shard["primary"].clone(),
+                rating,
+            ));
+        }
+
+        names.remove(&current);
         let followers = self
             .members
             .iter()

@@ -316,6 +316,11 @@ fn add_advice(change: &mut Change, rendered: &RenderedPatroniConfig, unapplied: 
     } else {
         format!("deploy the rendered output; if the difference remains, {overwrite}")
     };
+    // The instructions of an unrated change are fixed, so the command goes into its reason.
+    if !change.graded.is_rated() {
+        change.graded.why = format!("{}; {advice}", change.graded.why).into();
+        return;
+    }
     let how = match &change.graded.how {
         Some(precaution) => format!("{precaution}; {advice}"),
         None => advice,

@@ -676,9 +676,16 @@ fn the_layout_of_redis_is_compared_by_who_serves_what() {
     };
     shell.write("nodes.txt", &nodes(None));
     shell.run("diff hosts.yaml --against nodes.txt").exits(0);
-    // A failover is no difference.
     shell.write("nodes.txt", &nodes(Some(1)));
-    shell.run("diff hosts.yaml --against nodes.txt").exits(0);
+    let printed = shell.run("diff hosts.yaml --against nodes.txt").exits(1).out;
+    assert!(
+        printed.contains("shards[1].primary: \"redis-6\" -> \"redis-2\"") && printed.contains("[failover]"),
+        "{printed}"
+    );
+    assert!(
+        printed.contains("failback.sh") && !printed.contains("replicas"),
+        "{printed}"
+    );
     // One that is gone, one that failed, one that nobody declared.
     let lines: Vec<String> = nodes(None).lines().skip(1).map(str::to_owned).collect();
     let text = lines

@@ -8,7 +8,7 @@ use clap::ValueEnum as _;
 use crate::blueprint::Blueprint;
 use crate::cli::Failure;
 use crate::cli::args::Diff;
-use crate::diff::datastores::{DatastoreInspection, InspectedDatastores, ReadRequirements};
+use crate::diff::datastores::{DatastoreInspection, InspectedDatastores};
 use crate::diff::{Reach, is_rendered, reach_outside_pods};
 use crate::env::{Env as _, Os};
 use crate::render::ArtifactSet;
@@ -56,12 +56,7 @@ pub(super) fn query_sources(
 
     let options = QueryOptions { timeout: args.timeout };
     let (state, answers, mut errors) = run_queries(args.manager(), &wanted, &inspection.queries, options)?;
-    let required = ReadRequirements {
-        kinds: requested,
-        // `--ready` fails for a stopped pod by itself, with status 1.
-        accepts_differences: (args.max_risk.is_some() || args.fail_on_regression) && !args.ready,
-    };
-    let mut datastores = inspection.compare(&state, answers, required);
+    let mut datastores = inspection.compare(&state, answers, requested);
     errors.append(&mut datastores.errors);
     if !named {
         return Ok(LiveQueryResult {

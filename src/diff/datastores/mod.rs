@@ -32,15 +32,6 @@ pub(crate) struct DatastoreInspection<'a> {
     pub unreached: Vec<String>,
 }
 
-/// Decides which unread parts are errors instead of notes.
-#[derive(Clone, Copy)]
-pub(crate) struct ReadRequirements<'a> {
-    /// The kinds that the user has named. Their datastores must be read completely.
-    pub kinds: &'a [LiveKind],
-    /// Whether a gate could accept the difference of a stopped pod, and so pass although that pod was not read.
-    pub accepts_differences: bool,
-}
-
 /// The result of an inspection.
 #[derive(Default)]
 pub(crate) struct InspectedDatastores {
@@ -95,11 +86,12 @@ impl<'a> DatastoreInspection<'a> {
         }
     }
 
+    /// Compares the answers. It is an error if a datastore of one of the `required` kinds was not read completely.
     pub(crate) fn compare(
         &self,
         state: &State,
         answers: DatastoreAnswers,
-        required: ReadRequirements<'_>,
+        required: &[LiveKind],
     ) -> InspectedDatastores {
         let mut all = InspectedDatastores::default();
         for query in &self.queries.regions {
@@ -144,12 +136,7 @@ impl<'a> DatastoreInspection<'a> {
 }
 
 impl InspectedDatastores {
-    fn report_unread(
-        &mut self,
-        manifest: &DatastoreManifest<'_>,
-        evidence: &PodEvidence<'_>,
-        required: ReadRequirements<'_>,
-    ) {
+    fn report_unread(&mut self, manifest: &DatastoreManifest<'_>, evidence: &PodEvidence<'_>, required: &[LiveKind]) {
         let PodSurvey {
             stateful_sets,
             pods,
@@ -175,12 +162,12 @@ impl InspectedDatastores {
         }
 
         for (subject, failure) in unread {
+            // A stopped container is a difference of its pod. An error would block the deployment that repairs it.
             let is_error = match failure {
-                ReadFailure::Forbidden(_) | ReadFailure::Simulated => false,
-                ReadFailure::NotRunning => required.accepts_differences,
+                ReadFailure::Forbidden(_) | ReadFailure::NotRunning | ReadFailure::Simulated => false,
                 ReadFailure::Failed(_) => true,
             };
-            if !is_error && !required.kinds.contains(&manifest.live_kind()) {
+            if !is_error && !required.contains(&manifest.live_kind()) {
                 self.comparison.add_gap(&subject, &failure.to_string());
                 continue;
             }

@@ -104,8 +104,13 @@ impl DiffReport<'_> {
             .filter(|(n, _)| *n > 0)
             .map(|(n, words)| format!("{n} {words}"))
             .collect();
+        let caveat = if self.comparison.gap_count() > 0 {
+            "incomplete: "
+        } else {
+            ""
+        };
         format!(
-            "{}; {} unchanged; {}",
+            "{caveat}{}; {} unchanged; {}",
             parts.join(", "),
             self.comparison.same,
             self.format_risks()

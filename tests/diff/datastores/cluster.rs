@@ -95,7 +95,6 @@ impl FakeCluster {
         }
     }
 
-    /// Every shard has failed over to its first replica.
     fn start_redis(&mut self, shell: &Shell, datastore: &str) {
         let roles = shell.read(&format!("out/home/redis/{datastore}/roles.json"));
         let roles: Value = serde_json::from_str(&roles).unwrap();
@@ -108,10 +107,10 @@ impl FakeCluster {
                 let reply = format!("{fields}quorum\n2\nnum-slaves\n2\nnum-other-sentinels\n2\n-----\n");
                 self.outputs.insert(format!("{name}-0/sentinel"), reply);
                 topology = match index {
-                    1 => "role:master\n".to_owned(),
+                    0 => "role:master\n".to_owned(),
                     _ => format!(
                         "role:slave\nmaster_host:{}\nmaster_port:6379\n",
-                        text(&roles["nodes"][1]["host"])
+                        text(&roles["nodes"][0]["host"])
                     ),
                 };
             }
@@ -209,7 +208,7 @@ fn cluster_nodes(roles: &Value) -> String {
     let mut lines = String::new();
     for node in roles["nodes"].as_array().unwrap() {
         let shard = usize::try_from(node["shard"].as_u64().unwrap()).unwrap();
-        let primary = text(&roles["shards"][shard]["replicas"][0]);
+        let primary = text(&roles["shards"][shard]["primary"]);
         let role = if node["name"] == primary {
             format!("master - 0 0 1 connected {}", RANGES[shard])
         } else {

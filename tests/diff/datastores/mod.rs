@@ -7,7 +7,7 @@ use serde_json::json;
 use self::cluster::FakeCluster;
 
 #[test]
-fn failovers_and_other_slot_ranges_are_no_difference() {
+fn other_slot_ranges_are_no_difference() {
     let cluster = FakeCluster::as_rendered();
     cluster
         .diff("kubernetes")
@@ -100,7 +100,8 @@ fn pods_and_volumes_that_lag_behind_are_named() {
         .prints("6 changed");
     cluster
         .diff("kubernetes --max-risk data-loss")
-        .exits(2)
+        .exits(0)
+        .prints("incomplete: 6 changed")
         .prints("no container is running");
 }
 
@@ -109,7 +110,7 @@ fn the_settings_of_nodes_and_sentinels_are_compared() {
     let mut cluster = FakeCluster::as_rendered()
         .with_output("redis-sessions-4", "maxclients\n10000", "maxclients\n77")
         .with_output("redis-queue-2", "quorum\n2\nnum-slaves\n2", "quorum\n1\nnum-slaves\n3")
-        .with_output("redis-queue-0", "role:slave", "role:master");
+        .with_output("redis-queue-1", "role:slave", "role:master");
     cluster
         .diff("redis")
         .exits(1)
@@ -145,8 +146,8 @@ fn each_fault_of_the_layout_is_found() {
         ),
         (
             "redis-sessions",
-            "sessions-3 0 0",
-            "sessions-4 0 0",
+            "sessions-0 0 0",
+            "sessions-1 0 0",
             "shards[0].replicas",
         ),
         // Only one node shows these.
