@@ -11,6 +11,7 @@ use crate::assess::guided::is_replaceable;
 use crate::blueprint::cloudnative::CLUSTER_LABEL;
 use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::merged_cluster::MergedCluster;
+use crate::blueprint::names::CLOSED_MARKER;
 use crate::blueprint::raw::ConsensusKind;
 use crate::blueprint::{Blueprint, Postgres, Region, names};
 use crate::plan::versions::OutsideProgram;
@@ -27,8 +28,6 @@ const SIDECAR: &str = "ghcr.io/cloudnative-pg/plugin-barman-cloud-sidecar";
 const LOG: &str = "restore.log";
 /// So many earlier generations are searched for a target.
 const GENERATIONS: u32 = 20;
-/// The role, which does not exist, that marks the rules of a closed database in `pg_hba.conf`.
-pub(super) const CLOSED_MARKER: &str = "closed_for_restore";
 
 #[derive(Serialize)]
 struct GuidedRestoreScript<'a> {

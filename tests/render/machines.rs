@@ -136,8 +136,10 @@ fn the_primary_region_starts_first_whatever_its_name() {
         .iter()
         .filter_map(|play| play["tasks"][0]["vars"]["hagen_step"].as_str());
     let steps: Vec<&str> = steps.filter(|step| step.contains("/postgres/")).collect();
-    let of =
-        |region| ["etcd", "quorum", "patroni", "routers", "upkeep"].map(|it| format!("{region}/postgres/main/{it}"));
+    let of = |region| {
+        ["etcd", "quorum", "settings", "patroni", "routers", "upkeep", "confirm"]
+            .map(|it| format!("{region}/postgres/main/{it}"))
+    };
     assert_eq!(steps, [of("west"), of("east")].concat());
 }
 

@@ -20,6 +20,7 @@ mod invariants;
 mod machines;
 mod migration;
 mod overrides;
+mod patroni_changes;
 mod plan;
 mod platform;
 mod runbooks;

@@ -39,7 +39,8 @@ fn a_member_in_a_pod_does_not_start_with_a_patroni_that_ignores_its_files() {
         .into_iter()
         .find(|(_, artifact)| artifact.text.contains("  start.sh: "))
         .unwrap();
-    let start = script(&members.text, "start.sh");
+    // The stand-in for PostgreSQL is in the working directory.
+    let start = script(&members.text, "start.sh").replace("$bin/postgres", "postgres");
     for (version, starts) in [
         ("patroni 3.0.2", false),
         ("patroni 3.10.1", false),
@@ -49,10 +50,12 @@ fn a_member_in_a_pod_does_not_start_with_a_patroni_that_ignores_its_files() {
     ] {
         let directory = tempfile::tempdir().unwrap();
         write_stub(directory.path(), "patroni", version);
+        write_stub(directory.path(), "postgres", "");
         write_stub(directory.path(), "pgbackrest", "pgBackRest 2.45");
         let path = format!("{}:/usr/bin:/bin", directory.path().display());
         let done = Command::new("/bin/sh")
             .args(["-c", &start])
+            .current_dir(directory.path())
             .env("PATH", path)
             .output()
             .unwrap();

@@ -7,7 +7,8 @@ use serde_json::Value;
 use super::cloudnative::archives::{ClusterArchive, is_same_destination, unseen_store_rating};
 use super::equal::is_empty;
 use super::pods::covers_direction;
-use super::subject::{ComparedObjects, RiskSubject, is_from_hagen, pod_template, string_at};
+use super::stranded::rate_left_claim;
+use super::subject::{ComparedObjects, RiskSubject, StorePart, is_from_hagen, pod_template, string_at};
 use super::{RenderedDiffObject, addresses, backups, balancers, exposure};
 use crate::blueprint::Blueprint;
 use crate::blueprint::cloudnative::CLUSTER_LABEL;
@@ -65,6 +66,12 @@ pub(in crate::diff) fn rate_creation(object: &Value, old: &[&Value], was_rendere
             Risk::Reload,
             "this policy immediately changes who may call the mesh pods that it selects",
         ),
+        "Deployment" if is_first_merge(object, old) => RiskRating::new(
+            Risk::Reload,
+            "this pod adds the parameters that the running Patroni cluster lacks; without a record of an earlier \
+             merge, it keeps every other value, even if the blueprint has changed it",
+        )
+        .by("after the apply, run `hagen diff --live` to see the settings that still differ"),
         "Job" if !old.is_empty() && RiskSubject::of(object).part.is_none() => RiskRating::new(
             Risk::RollingRestart,
             "this Job runs a service's code at once, as a release does, and may change data",
@@ -94,6 +101,15 @@ pub(in crate::diff) fn rate_creation(object: &Value, old: &[&Value], was_rendere
             "the object does not exist yet; the apply creates it and changes nothing that runs",
         ),
     }
+}
+
+/// Whether the object is the settings pod of a cluster that already runs.
+fn is_first_merge(object: &Value, old: &[&Value]) -> bool {
+    let cluster = string_at(object, "/metadata/labels/app.kubernetes.io~1instance");
+    RiskSubject::of(object).part == Some(StorePart::Settings)
+        && neighbours_of(object, "StatefulSet", old)
+            .iter()
+            .any(|members| members["metadata"]["name"] == cluster)
 }
 
 /// The objects of one kind in the namespace of `object`.
@@ -331,6 +347,9 @@ impl<'a> RemainingObjects<'a> {
     pub(super) fn rate_removal(&self, object: &Value) -> RiskRating {
         if let Some(rating) = balancers::rate_deletion(object, &self.balancers) {
             return rating.by(LEFTOVER_ADVICE);
+        }
+        if let Some(rating) = rate_left_claim(object, self.rendered.values().map(|rendered| &rendered.value)) {
+            return rating;
         }
 
         let subject = RiskSubject::of(object);

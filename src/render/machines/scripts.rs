@@ -36,18 +36,39 @@ struct MachineSteps<'a> {
 struct InstallStep {
     id: String,
     calls: Vec<ScriptCall>,
+    /// These are apart from `calls`, because a user's copy of the templates of 0.5.0 lacks their functions.
+    settings_calls: Vec<ScriptCall>,
+}
+
+impl InstallStep {
+    fn new(id: impl Into<String>, calls: Vec<ScriptCall>) -> Self {
+        Self {
+            id: id.into(),
+            calls,
+            settings_calls: Vec::new(),
+        }
+    }
+
+    fn add_action(&mut self, machine: &InventoryMachine<'_>, action: &UnitAction) {
+        let call = action_call(machine, action);
+        if !matches!(action.stage, InstallStage::Settings | InstallStage::Confirmation) {
+            return self.calls.push(call);
+        }
+
+        self.settings_calls.push(call);
+        // With such a copy the step would be empty, which is a syntax error.
+        if self.calls.is_empty() {
+            self.calls.push(script_call::<&str>(":", []));
+        }
+    }
 }
 
 pub(crate) fn install_script<'a>(system: &'a str, machines: &'a [InventoryMachine<'a>]) -> InstallScript<'a> {
     let steps = |machine: &'a InventoryMachine<'a>| {
-        let step = |id: &str, calls| InstallStep {
-            id: id.to_owned(),
-            calls,
-        };
         let mut steps = vec![
-            step("prepare", prepare_calls(machine)),
-            step("files", file_calls(machine)),
-            step("check", check_calls(machine)),
+            prepare_step(machine),
+            InstallStep::new("files", file_calls(machine)),
+            InstallStep::new("check", check_calls(machine)),
         ];
         steps.extend(start_steps(machine));
         MachineSteps {
@@ -70,6 +91,15 @@ pub(crate) fn install_script<'a>(system: &'a str, machines: &'a [InventoryMachin
     }
 }
 
+fn prepare_step(machine: &InventoryMachine<'_>) -> InstallStep {
+    let mut step = InstallStep::new("prepare", Vec::new());
+    for guard in machine.hosts.iter().flat_map(|(_, host)| &host.guards) {
+        step.add_action(machine, guard);
+    }
+    step.calls.extend(prepare_calls(machine));
+    step
+}
+
 fn prepare_calls(machine: &InventoryMachine<'_>) -> Vec<ScriptCall> {
     let packages: Vec<_> = machine.hosts.iter().flat_map(|(_, host)| &host.packages).collect();
     let own_units: BTreeSet<&str> = packages.iter().filter_map(|package| package.own_unit).collect();
@@ -79,13 +109,7 @@ fn prepare_calls(machine: &InventoryMachine<'_>) -> Vec<ScriptCall> {
     } else {
         "distribution"
     };
-    let mut calls: Vec<ScriptCall> = machine
-        .hosts
-        .iter()
-        .flat_map(|(_, host)| &host.guards)
-        .map(|item| action_call(machine, item))
-        .collect();
-    calls.push(script_call("mask", own_units));
+    let mut calls = vec![script_call("mask", own_units)];
     calls.push(script_call(
         "packages",
         [source].into_iter().chain(names.iter().map(|item| item.as_str())),
@@ -188,15 +212,11 @@ fn start_steps(machine: &InventoryMachine<'_>) -> Vec<InstallStep> {
             stores.push(&store.directory);
         }
         for action in &host.actions {
-            let step = InstallStep {
-                id: step_id(store, action.stage),
-                calls: Vec::new(),
-            };
+            let step = InstallStep::new(step_id(store, action.stage), Vec::new());
             steps
                 .entry((stores.len(), action.stage))
                 .or_insert(step)
-                .calls
-                .push(action_call(machine, action));
+                .add_action(machine, action);
         }
     }
     steps.into_values().collect()

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::render::restore::CLOSED_MARKER;
+use crate::blueprint::names::CLOSED_MARKER;
 
 /// The key of the dynamic configuration that has the last merged `bootstrap.dcs`, as JSON in Base64.
 pub(crate) const RECORD_KEY: &str = "hagen_last_applied";

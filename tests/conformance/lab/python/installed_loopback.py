@@ -89,6 +89,26 @@ def redis_fails_over(tree):
     wait("Redis: a replica serves the key of a killed primary", 90, lambda: ask("get", "b") == "kept")
 
 
+def edit_arrives_with_upgrade(admin, cluster):
+    """The machines lose what 0.5.0 lacked: settings.sh and the record of the last merge."""
+    by_hand = {"hagen_last_applied": None, "postgresql": {"parameters": {"tcp_keepalives_count": 4}}}
+    cluster.rest(cluster.leader(), "/config", json.dumps(by_hand).encode(), cluster.passwords["PATRONI_RESTAPI_PASSWORD"], "PATCH")
+    for host in cluster.members:
+        (host.config / "settings.sh").unlink()
+    overlay = admin.home / "edit.yaml"
+    overlay.write_text("{apiVersion: hagen.dev/v1, kind: Overlay, postgres: {main: {backup: {archiveTimeout: 50s}}}}")
+    blueprint = pathlib.Path(__file__).parents[4] / "blueprints/loopback-hosts.yaml"
+    subprocess.run([os.environ["HAGEN"], "render", blueprint, overlay, "-o", admin.tree, "--quiet"], check=True)
+
+    expect(admin.play("--limit", "pg-1", dry=True), "would change: merge bootstrap.dcs")
+    expect(cluster.superuser(cluster.members[0], "SHOW archive_timeout"), "1min")
+    expect(admin.play("--limit", "pg-*"), "changed: set postgresql.parameters.archive_timeout", "tcp_keepalives_count differs")
+    for host in cluster.members:
+        expect(cluster.superuser(host, "SHOW archive_timeout"), "50s")
+    expect(cluster.rest(cluster.leader(), "/config")[1], '"tcp_keepalives_count": 4')
+    ok("the playbook brings an edit to a cluster without a record, and keeps a value that was set by hand")
+
+
 def main(work):
     tree = work / "loopback-hosts"
     admin = Administrator(tree, work)
@@ -108,6 +128,7 @@ def main(work):
     # The consumer `patroni` runs the same faults on the same files.
     if not os.environ.get("HAGEN_SHORT"):
         faults.run(cluster, lambda: is_complete(cluster), patroni_bin(), 1, None, [])
+    edit_arrives_with_upgrade(admin, cluster)
 
 
 if __name__ == "__main__":
