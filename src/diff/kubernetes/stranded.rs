@@ -84,13 +84,11 @@ impl<'a> RescheduledWorkload<'a> {
                 is_per_pod: true,
             });
         }
-        for volume in array_or_empty(&scheduling_spec(self.old)["volumes"]) {
-            if let Some(name) = volume["persistentVolumeClaim"]["claimName"].as_str() {
-                volumes.push(BoundVolume {
-                    facts: claims.get(name),
-                    is_per_pod: false,
-                });
-            }
+        for name in mounted_claims(self.old) {
+            volumes.push(BoundVolume {
+                facts: claims.get(name),
+                is_per_pod: false,
+            });
         }
         volumes.retain(|volume| volume.scope().is_none_or(|scope| scope <= VolumeScope::Zone));
         volumes
@@ -190,25 +188,25 @@ impl<'a> RescheduledWorkload<'a> {
 
     /// The zone of each pod that remains, if the sources show all of them.
     fn observed_zones(&self) -> Option<Vec<&'a str>> {
-        let pods = self
-            .shown
-            .iter()
-            .copied()
-            .filter(|object| self.is_remaining_pod(object));
-        let zones: Vec<&str> = pods.filter_map(|pod| self.pod_zone(pod)).collect();
-        (zones.len() >= self.remaining_pods()).then_some(zones)
+        let mut pods = self.shown.to_vec();
+        pods.retain(|object| self.pod_number(object).is_some());
+        // The pods with the highest numbers are removed first, but CloudNativePG keeps its primary.
+        let is_primary = |pod: &Value| pod["metadata"]["labels"]["cnpg.io/instanceRole"] == "primary";
+        pods.sort_by_key(|pod| (!is_primary(pod), self.pod_number(pod)));
+
+        let remaining = pods.get(..self.remaining_pods())?;
+        remaining.iter().map(|pod| self.pod_zone(pod)).collect()
     }
 
-    fn is_remaining_pod(&self, object: &Value) -> bool {
+    /// The number in the name of an object, if it is a pod of this workload that may remain.
+    fn pod_number(&self, object: &Value) -> Option<usize> {
         if object["kind"] != "Pod" || object["metadata"]["namespace"] != self.old["metadata"]["namespace"] {
-            return false;
+            return None;
         }
-        let Some((owner, ordinal)) = object_name(object).rsplit_once('-') else {
-            return false;
-        };
-        // A StatefulSet removes its last pods. Which instances CloudNativePG removes depends on their roles.
-        let remains = |ordinal: usize| is_cnpg_cluster(self.old) || ordinal < self.remaining_pods();
-        owner == object_name(self.old) && ordinal.parse().is_ok_and(remains)
+        let (owner, number) = object_name(object).rsplit_once('-')?;
+        let number: usize = number.parse().ok()?;
+        let may_remain = is_cnpg_cluster(self.old) || number < self.remaining_pods();
+        (owner == object_name(self.old) && may_remain).then_some(number)
     }
 
     fn pod_zone(&self, pod: &'a Value) -> Option<&'a str> {
@@ -216,6 +214,27 @@ impl<'a> RescheduledWorkload<'a> {
         let labelled = self.shown.iter().copied().find(is_its_node).unwrap_or(pod);
         labelled["metadata"]["labels"][ZONE].as_str()
     }
+}
+
+/// Rates a removed workload whose PVC a rendered workload expects in another namespace.
+pub(super) fn rate_left_claim<'a>(old: &Value, rendered: impl Iterator<Item = &'a Value>) -> Option<RiskRating> {
+    let namespace = string_at(old, "/metadata/namespace");
+    let claims: Vec<&str> = mounted_claims(old).collect();
+    if claims.is_empty() {
+        return None;
+    }
+
+    let elsewhere = rendered.filter(|new| string_at(new, "/metadata/namespace") != namespace);
+    let claim = elsewhere
+        .flat_map(mounted_claims)
+        .find(|claim| claims.contains(claim))?;
+    let why = format!("the PVC {claim} stays in the namespace {namespace}, where the new pods cannot mount it");
+    Some(RiskRating::new(Risk::DataLoss, why).by("keep the namespace, or copy the data to a PVC in the new namespace"))
+}
+
+fn mounted_claims(object: &Value) -> impl Iterator<Item = &str> {
+    let volumes = array_or_empty(&scheduling_spec(object)["volumes"]).iter();
+    volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str())
 }
 
 fn set_rating(changes: &mut [Change], fields: &[&str], rating: &RiskRating) {

@@ -373,6 +373,12 @@ valkey:
 valkey-9:
   extends: redis
   redis: {main: {image: example.com/valkey:9.0.0@OLD}}
+laid-out:
+  extends: redis
+  redis:
+    main:
+      layout:
+        us-east-1: [[0@us-east-1a, 3@us-east-1b], [1@us-east-1b, 4@us-east-1c], [2@us-east-1c, 5@us-east-1a]]
 four-shards:
   redis: {main: {shards: 4}}
 sentinel:

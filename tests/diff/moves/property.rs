@@ -180,7 +180,9 @@ fn another_name_namespace_or_topology_is_a_loss() {
         blueprints.push(alone);
     }
 
-    for fields in &blueprints {
+    for fields in &mut blueprints {
+        // The removal of a Namespace is a loss by itself, and would hide a wrong rating of its workloads.
+        fields["platform"] = json!({"sharedNamespace": true});
         let project = Project::rendered(fields.clone(), None);
         for patch in systems::identity_edits(fields) {
             let mut edited = fields.clone();
