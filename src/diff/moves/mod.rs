@@ -94,7 +94,7 @@ impl<'a> RedisMoves<'a> {
                     layouts.entry(name).or_default().extend(region_lines(region, shards));
                     if !replaced.is_empty() {
                         clauses.push(format!(
-                            "{region} no longer lists the zone of {}, so the lines below name new nodes as replacements",
+                            "{region} no longer lists the zone of {}, so the lines below list replacement nodes",
                             replaced.join(", ")
                         ));
                     }
