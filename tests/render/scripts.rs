@@ -39,8 +39,10 @@ fn a_member_in_a_pod_does_not_start_with_a_patroni_that_ignores_its_files() {
         .into_iter()
         .find(|(_, artifact)| artifact.text.contains("  start.sh: "))
         .unwrap();
-    // The stand-in for PostgreSQL is in the working directory.
-    let start = script(&members.text, "start.sh").replace("$bin/postgres", "postgres");
+    // The script must not find this machine's own PostgreSQL or its data.
+    let start = script(&members.text, "start.sh")
+        .replace("$bin/postgres", "postgres")
+        .replace("=/var/lib/", "=var/");
     for (version, starts) in [
         ("patroni 3.0.2", false),
         ("patroni 3.10.1", false),
