@@ -32,7 +32,7 @@ def await_value(system: System, name: str, value: str) -> None:
 
 
 def start_times(system: System) -> list[str]:
-    return [system.sql("SELECT pg_postmaster_start_time()", pod) for pod in MEMBERS]
+    return [system.sql("SELECT extract(epoch FROM pg_postmaster_start_time())", pod) for pod in MEMBERS]
 
 
 def deploy_without_record(system: System) -> None:
