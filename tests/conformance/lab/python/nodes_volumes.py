@@ -2,6 +2,7 @@
 
 A volume is a directory on its node, so its size is only a number. The class `standard` allows expansion, and `fixed` does not.
 """
+import http.client
 import shutil
 import time
 
@@ -72,6 +73,6 @@ if __name__ == "__main__":
     while True:
         try:
             reconcile()
-        except OSError as error:
+        except (OSError, http.client.HTTPException) as error:
             print(error, flush=True)
         time.sleep(2)
