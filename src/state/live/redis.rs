@@ -47,7 +47,7 @@ pub(crate) fn query_node(
 /// The reply to `SENTINEL MASTER`.
 pub(crate) fn query_sentinel(query: &SentinelQuery, options: QueryOptions) -> Result<BTreeMap<String, String>, String> {
     let datastore = query.datastore.clone();
-    let ask = move |mut stream: RedisConnection| fetch_pairs(&mut stream, &["SENTINEL", "MASTER", &datastore]);
+    let ask = move |mut stream: RedisConnection| fetch_pairs(&mut stream, &["sentinel", "master", &datastore]);
     exchange(&query.address, query.tls, options, ask)
 }
 

@@ -54,6 +54,17 @@
       vars:
         hagen_step: home/postgres/main/quorum
 
+- name: 'postgres.main in home: merge changed settings into a running cluster'
+  hosts: [pg-1, pg-2, pg-3]
+  become: true
+  gather_facts: false
+  serial: 1
+  tags: [start]
+  tasks:
+    - ansible.builtin.import_tasks: tasks/step.yaml
+      vars:
+        hagen_step: home/postgres/main/settings
+
 - name: 'postgres.main in home: start Patroni'
   hosts: [pg-1, pg-2, pg-3]
   become: true
@@ -86,6 +97,17 @@
     - ansible.builtin.import_tasks: tasks/step.yaml
       vars:
         hagen_step: home/postgres/main/upkeep
+
+- name: 'postgres.main in home: confirm that each member has the settings'
+  hosts: [pg-1, pg-2, pg-3]
+  become: true
+  gather_facts: false
+  serial: 1
+  tags: [start]
+  tasks:
+    - ansible.builtin.import_tasks: tasks/step.yaml
+      vars:
+        hagen_step: home/postgres/main/confirm
 
 - name: 'redis.sessions in home: start the nodes'
   hosts: [redis-1, redis-2, redis-3, redis-5, redis-6, redis-4]

@@ -140,6 +140,16 @@ hagen_files:
     owner: root
     group: root
     mode: '0755'
+  - src: home/patroni/main/pg-2/restart.sh
+    dest: /etc/patroni/restart.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: home/patroni/main/pg-2/settings.sh
+    dest: /etc/patroni/settings.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: home/patroni/main/pg-2/start-over.sh
     dest: /etc/patroni/start-over.sh
     owner: root

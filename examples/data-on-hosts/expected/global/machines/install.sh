@@ -442,9 +442,6 @@ member_runs_or_copies() {
 
 # patroni_member UNIT RELOAD RESTART REST DATA
 patroni_member() {
-    if [[ $(not_reloaded "$1" "$2") == */patroni.yml* ]]; then
-        note 'a reload does not apply bootstrap.dcs of patroni.yml. hagen diff BLUEPRINT --live patroni shows what patronictl edit-config must change'
-    fi
     # In a standby region, an empty member ends and restarts until the primary region lets it copy.
     local tries=1
     if [ ! -e "$5/PG_VERSION" ] && grep -qs '^ *standby_cluster:' "${2%% *}"; then tries=$limit; fi
@@ -453,6 +450,36 @@ patroni_member() {
     "$wanted" || return 0
     await "$1" 'PostgreSQL does not run under Patroni' member_runs_or_copies "$4" "$((SECONDS + limit / 2))"
     "$dry" || member_runs "$4" 2>/dev/null || note "$1 still copies the database"
+}
+
+# --- Patroni's dynamic settings
+
+# keep_former_settings UNIT RELOAD RESTART DIRECTORY: a cluster that is older than settings.sh has no record of its last merge.
+# Only its old patroni.yml tells an edit of the blueprint from a value that was set by hand. A repeated run keeps the first copy.
+keep_former_settings() {
+    if "$dry" || [ -e "$4/settings.sh" ] || [ ! -f "$4/patroni.yml" ] || [ -e "$state/$1.former" ]; then return 0; fi
+    install -D -m 0600 "$4/patroni.yml" "$state/$1.former"
+}
+
+# early_settings UNIT RELOAD RESTART DIRECTORY: a new member or router can log in only after pg_hba has its address.
+early_settings() {
+    is_active "$1" || return 0
+    local options=(--previous "$state/$1.former")
+    if "$dry"; then
+        if [[ $would_change == *" ${4%/}/patroni.yml "* ]] || [ ! -e "$4/settings.sh" ]; then
+            changes "merge bootstrap.dcs of the new $4/patroni.yml into the running cluster" || return 0
+        fi
+        options+=(--dry-run)
+    fi
+    # A failure must not keep the next steps from repairing the cluster. confirm_settings reports it, and prints the notes.
+    "$4/settings.sh" "${options[@]}" 2>&1 | grep -E '^(changed|would change): ' || true
+}
+
+# confirm_settings UNIT RELOAD RESTART DIRECTORY: it comes last, so that a rejected value leaves no cluster without backups.
+confirm_settings() {
+    if "$dry" || ! is_active "$1"; then return 0; fi
+    "$4/settings.sh" --previous "$state/$1.former" || fail "$1 does not have the settings of the blueprint"
+    rm -f "$state/$1.former"
 }
 
 # --- Redis. The next arguments are DIRECTORY PASSWORD ACCOUNT: the store's scripts, the operator's password file, and the account.
@@ -484,6 +511,7 @@ redis_layout() {
     elif [[ $said != *'nothing to do'* ]] && changes 'repair the layout with bootstrap.sh'; then
         said=$("${run[@]}" "HAGEN_WAIT=$limit" sh "$4/bootstrap.sh" 2>&1) || fail "$said"
     fi
+    if [[ ${said:-} == *unfinished:* ]]; then note "the shards or replicas are not as declared yet: run $4/reshard.sh"; fi
     # This node may have restarted since the others got their files, so its own start says nothing here.
     files=$(newer "$(stat -c %Y "$state/$1.layout" 2>/dev/null || date +%s)" "$2")
     if [ -n "$files" ] && [ -e "$state/$1.layout" ] && changes "load$files on all nodes"; then
@@ -518,6 +546,7 @@ pg-1)
         directory /etc/hagen/tls root 0755
         directory /etc/patroni root 0755
         directory /var/lib/postgresql/16 postgres 0755
+        keep_former_settings hagen-main-patroni.service '' '' /etc/patroni
     fi
     if step files; then
         keeps /etc/patroni/main.env .+
@@ -555,6 +584,8 @@ pg-1)
         rendered_file home/patroni/main/pg-1/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file home/patroni/main/pg-1/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file home/patroni/main/pg-1/recover.sh /etc/patroni/recover.sh root root 0755
+        rendered_file home/patroni/main/pg-1/restart.sh /etc/patroni/restart.sh root root 0755
+        rendered_file home/patroni/main/pg-1/settings.sh /etc/patroni/settings.sh root root 0755
         rendered_file home/patroni/main/pg-1/start-over.sh /etc/patroni/start-over.sh root root 0755
         rendered_file home/patroni/main/pg-1/upgrade-major.sh /etc/patroni/upgrade-major.sh root root 0755
     fi
@@ -566,6 +597,10 @@ pg-1)
     fi
     if step home/postgres/main/quorum; then
         etcd_quorum hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' https://10.0.1.11:2379 https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
+    fi
+    if step home/postgres/main/settings; then
+        :
+        early_settings hagen-main-patroni.service '' '' /etc/patroni
     fi
     if step home/postgres/main/patroni; then
         patroni_member hagen-main-patroni.service '/etc/patroni/patroni.yml /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' /etc/patroni/main.env https://10.0.1.11:8008 /var/lib/postgresql/16/main
@@ -582,6 +617,10 @@ pg-1)
         backup_timer hagen-main-backup-full.timer '' '' https://10.0.1.11:8008
         harmless hagen-main-backup-incr.timer '' ''
     fi
+    if step home/postgres/main/confirm; then
+        :
+        confirm_settings hagen-main-patroni.service '' '' /etc/patroni
+    fi
     ;;
 pg-2)
     is_this_machine 10.0.2.11
@@ -595,6 +634,7 @@ pg-2)
         directory /etc/hagen/tls root 0755
         directory /etc/patroni root 0755
         directory /var/lib/postgresql/16 postgres 0755
+        keep_former_settings hagen-main-patroni.service '' '' /etc/patroni
     fi
     if step files; then
         keeps /etc/patroni/main.env .+
@@ -632,6 +672,8 @@ pg-2)
         rendered_file home/patroni/main/pg-2/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file home/patroni/main/pg-2/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file home/patroni/main/pg-2/recover.sh /etc/patroni/recover.sh root root 0755
+        rendered_file home/patroni/main/pg-2/restart.sh /etc/patroni/restart.sh root root 0755
+        rendered_file home/patroni/main/pg-2/settings.sh /etc/patroni/settings.sh root root 0755
         rendered_file home/patroni/main/pg-2/start-over.sh /etc/patroni/start-over.sh root root 0755
         rendered_file home/patroni/main/pg-2/upgrade-major.sh /etc/patroni/upgrade-major.sh root root 0755
     fi
@@ -643,6 +685,10 @@ pg-2)
     fi
     if step home/postgres/main/quorum; then
         etcd_quorum hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' https://10.0.2.11:2379 https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
+    fi
+    if step home/postgres/main/settings; then
+        :
+        early_settings hagen-main-patroni.service '' '' /etc/patroni
     fi
     if step home/postgres/main/patroni; then
         patroni_member hagen-main-patroni.service '/etc/patroni/patroni.yml /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' /etc/patroni/main.env https://10.0.2.11:8008 /var/lib/postgresql/16/main
@@ -659,6 +705,10 @@ pg-2)
         backup_timer hagen-main-backup-full.timer '' '' https://10.0.2.11:8008
         harmless hagen-main-backup-incr.timer '' ''
     fi
+    if step home/postgres/main/confirm; then
+        :
+        confirm_settings hagen-main-patroni.service '' '' /etc/patroni
+    fi
     ;;
 pg-3)
     is_this_machine 10.0.3.11
@@ -672,6 +722,7 @@ pg-3)
         directory /etc/hagen/tls root 0755
         directory /etc/patroni root 0755
         directory /var/lib/postgresql/16 postgres 0755
+        keep_former_settings hagen-main-patroni.service '' '' /etc/patroni
     fi
     if step files; then
         keeps /etc/patroni/main.env .+
@@ -711,6 +762,8 @@ pg-3)
         rendered_file home/patroni/main/pg-3/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file home/patroni/main/pg-3/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file home/patroni/main/pg-3/recover.sh /etc/patroni/recover.sh root root 0755
+        rendered_file home/patroni/main/pg-3/restart.sh /etc/patroni/restart.sh root root 0755
+        rendered_file home/patroni/main/pg-3/settings.sh /etc/patroni/settings.sh root root 0755
         rendered_file home/patroni/main/pg-3/start-over.sh /etc/patroni/start-over.sh root root 0755
         rendered_file home/patroni/main/pg-3/upgrade-major.sh /etc/patroni/upgrade-major.sh root root 0755
         rendered_file home/patroni/main/pg-3/verify-backup.sh /etc/patroni/verify-backup.sh root root 0755
@@ -723,6 +776,10 @@ pg-3)
     fi
     if step home/postgres/main/quorum; then
         etcd_quorum hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' https://10.0.3.11:2379 https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
+    fi
+    if step home/postgres/main/settings; then
+        :
+        early_settings hagen-main-patroni.service '' '' /etc/patroni
     fi
     if step home/postgres/main/patroni; then
         patroni_member hagen-main-patroni.service '/etc/patroni/patroni.yml /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' /etc/patroni/main.env https://10.0.3.11:8008 /var/lib/postgresql/16/main
@@ -739,6 +796,10 @@ pg-3)
         backup_timer hagen-main-backup-full.timer '' '' https://10.0.3.11:8008
         harmless hagen-main-backup-incr.timer '' ''
         harmless hagen-main-backup-verify.timer '' ''
+    fi
+    if step home/postgres/main/confirm; then
+        :
+        confirm_settings hagen-main-patroni.service '' '' /etc/patroni
     fi
     ;;
 redis-1)
@@ -770,6 +831,7 @@ redis-1)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
     fi
@@ -815,6 +877,7 @@ redis-2)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
     fi
@@ -857,6 +920,7 @@ redis-3)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
     fi
@@ -899,6 +963,7 @@ redis-5)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
     fi
@@ -941,6 +1006,7 @@ redis-6)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
     fi
@@ -983,6 +1049,7 @@ redis-4)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
     fi

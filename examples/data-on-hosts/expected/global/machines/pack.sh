@@ -112,6 +112,8 @@ pack pg-1 \
     home/patroni/main/pg-1/pgbouncer.ini \
     home/patroni/main/pg-1/post-init.sh \
     home/patroni/main/pg-1/recover.sh \
+    home/patroni/main/pg-1/restart.sh \
+    home/patroni/main/pg-1/settings.sh \
     home/patroni/main/pg-1/start-over.sh \
     home/patroni/main/pg-1/upgrade-major.sh
 pack pg-2 \
@@ -140,6 +142,8 @@ pack pg-2 \
     home/patroni/main/pg-2/pgbouncer.ini \
     home/patroni/main/pg-2/post-init.sh \
     home/patroni/main/pg-2/recover.sh \
+    home/patroni/main/pg-2/restart.sh \
+    home/patroni/main/pg-2/settings.sh \
     home/patroni/main/pg-2/start-over.sh \
     home/patroni/main/pg-2/upgrade-major.sh
 pack pg-3 \
@@ -170,6 +174,8 @@ pack pg-3 \
     home/patroni/main/pg-3/pgbouncer.ini \
     home/patroni/main/pg-3/post-init.sh \
     home/patroni/main/pg-3/recover.sh \
+    home/patroni/main/pg-3/restart.sh \
+    home/patroni/main/pg-3/settings.sh \
     home/patroni/main/pg-3/start-over.sh \
     home/patroni/main/pg-3/upgrade-major.sh \
     home/patroni/main/pg-3/verify-backup.sh
@@ -180,6 +186,7 @@ pack redis-1 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
 pack redis-2 \
@@ -189,6 +196,7 @@ pack redis-2 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
 pack redis-3 \
@@ -198,6 +206,7 @@ pack redis-3 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
 pack redis-5 \
@@ -207,6 +216,7 @@ pack redis-5 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
 pack redis-6 \
@@ -216,6 +226,7 @@ pack redis-6 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
 pack redis-4 \
@@ -225,5 +236,6 @@ pack redis-4 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf

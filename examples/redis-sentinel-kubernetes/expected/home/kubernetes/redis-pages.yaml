@@ -354,9 +354,9 @@ data:
       done <"$work/sentinels"
     }
 
-    # primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
+    # primary: prints the primary according to the sentinel that knows the latest failover, and then the most replicas (F-RD-20).
     primary() {
-      sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
+      sort -k 2,2n -k 5,5n "$work/named" | tail -n 1 >"$work/latest"
       read -r _ _ host port _ <"$work/latest" || return 1
       found=$(called "$host" "$port")
       [ -n "$found" ] || return 1
@@ -367,15 +367,85 @@ data:
     table() {
       printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
       while read -r name host port _ _ rank _ _ zone; do
-        declared=replica
-        if [ "$rank" = 0 ]; then declared=primary; fi
+        case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
         now=$(awk -v name="$name" '$1 == name { print $2 }' "$work/state")
         printf '%-24s %-14s %-9s %-9s %s\n' "$name" "$zone" "$declared" "${now:--}" "$host:$port"
       done <"$work/layout"
     }
 
+    # The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+    cp "$work/layout" "$work/declared"
+
+    # member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+    member_name() {
+      case $1 in
+      *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+      *) say "$1:$2" ;;
+      esac
+    }
+
+    # departing: prints the undeclared nodes that `discover` has found.
+    departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+    # await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+    await_network() {
+      [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+      network_deadline=$(($(date +%s) + 20))
+      until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+    }
+
+    # drop_row FILE NAME
+    drop_row() {
+      awk -v name="$2" '$1 != name' "$1" >"$1.new"
+      mv "$1.new" "$1"
+    }
+
+    cp "$work/sentinels" "$work/declared-sentinels"
+
+    # reported master|replicas|sentinels: prints the host and port of each server that a declared sentinel knows to be up.
+    reported() {
+      while read -r reporter _; do
+        if grep -q "^$reporter " "$work/declared-sentinels"; then watch "$reporter" sentinel "$1" "$store" || true; fi
+      done <"$work/named" | tr -d '\r' | awk '
+        previous == "ip" { host = $0 }
+        previous == "port" { port = $0 }
+        previous == "flags" && !/s_down/ { print host, port }
+        { previous = $0 }' | sort -u
+    }
+
+    # discover all|any: like `look`, but first adds the undeclared nodes and sentinels that respond. Such a node has the rank "-".
+    discover() {
+      cp "$work/declared" "$work/layout"
+      cp "$work/declared-sentinels" "$work/sentinels"
+      look "$1" || return 1
+      # An undeclared primary that no declared node follows belongs to another Redis.
+      primary >/dev/null || awk '
+        FILENAME ~ /state$/ { followed[$3, $4] = 1; next }
+        ($3, $4) in followed { found = 1 }
+        END { exit !found }' "$work/state" "$work/named" || return 0
+
+      { reported master && reported replicas; } >"$work/reported"
+      while read -r host port; do
+        [ -z "$(called "$host" "$port")" ] || continue
+        member=$(member_name "$host" "$port")
+        say "$member $host $port - 0 - - - -" >>"$work/layout"
+        on "$member" ping >/dev/null 2>&1 || drop_row "$work/layout" "$member"
+      done <"$work/reported"
+
+      reported sentinels >"$work/reported"
+      while read -r host port; do
+        if grep -Fq " $host $port " "$work/sentinels"; then continue; fi
+        member=$(member_name "$host" "$port")
+        say "$member $host $port -" >>"$work/sentinels"
+        watch "$member" sentinel master "$store" >/dev/null 2>&1 || drop_row "$work/sentinels" "$member"
+      done <"$work/reported"
+      [ -z "$(departing)$(departing_sentinels)" ] || look "$1"
+    }
+
+    departing_sentinels() { awk '$4 == "-" { print $1 }' "$work/sentinels"; }
+
     limit=60
-    look any 2>/dev/null || true
+    discover any 2>/dev/null || true
     owner=$(primary) || fail "the sentinels name no node: $self stops without a handover"
     if [ "$owner" != "$self" ] || [ "$(info "$self" replication role)" != master ]; then
       [ "$by_hand" = yes ] || exit 0
@@ -619,9 +689,9 @@ data:
       done <"$work/sentinels"
     }
 
-    # primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
+    # primary: prints the primary according to the sentinel that knows the latest failover, and then the most replicas (F-RD-20).
     primary() {
-      sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
+      sort -k 2,2n -k 5,5n "$work/named" | tail -n 1 >"$work/latest"
       read -r _ _ host port _ <"$work/latest" || return 1
       found=$(called "$host" "$port")
       [ -n "$found" ] || return 1
@@ -632,12 +702,82 @@ data:
     table() {
       printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
       while read -r name host port _ _ rank _ _ zone; do
-        declared=replica
-        if [ "$rank" = 0 ]; then declared=primary; fi
+        case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
         now=$(awk -v name="$name" '$1 == name { print $2 }' "$work/state")
         printf '%-24s %-14s %-9s %-9s %s\n' "$name" "$zone" "$declared" "${now:--}" "$host:$port"
       done <"$work/layout"
     }
+
+    # The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+    cp "$work/layout" "$work/declared"
+
+    # member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+    member_name() {
+      case $1 in
+      *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+      *) say "$1:$2" ;;
+      esac
+    }
+
+    # departing: prints the undeclared nodes that `discover` has found.
+    departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+    # await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+    await_network() {
+      [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+      network_deadline=$(($(date +%s) + 20))
+      until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+    }
+
+    # drop_row FILE NAME
+    drop_row() {
+      awk -v name="$2" '$1 != name' "$1" >"$1.new"
+      mv "$1.new" "$1"
+    }
+
+    cp "$work/sentinels" "$work/declared-sentinels"
+
+    # reported master|replicas|sentinels: prints the host and port of each server that a declared sentinel knows to be up.
+    reported() {
+      while read -r reporter _; do
+        if grep -q "^$reporter " "$work/declared-sentinels"; then watch "$reporter" sentinel "$1" "$store" || true; fi
+      done <"$work/named" | tr -d '\r' | awk '
+        previous == "ip" { host = $0 }
+        previous == "port" { port = $0 }
+        previous == "flags" && !/s_down/ { print host, port }
+        { previous = $0 }' | sort -u
+    }
+
+    # discover all|any: like `look`, but first adds the undeclared nodes and sentinels that respond. Such a node has the rank "-".
+    discover() {
+      cp "$work/declared" "$work/layout"
+      cp "$work/declared-sentinels" "$work/sentinels"
+      look "$1" || return 1
+      # An undeclared primary that no declared node follows belongs to another Redis.
+      primary >/dev/null || awk '
+        FILENAME ~ /state$/ { followed[$3, $4] = 1; next }
+        ($3, $4) in followed { found = 1 }
+        END { exit !found }' "$work/state" "$work/named" || return 0
+
+      { reported master && reported replicas; } >"$work/reported"
+      while read -r host port; do
+        [ -z "$(called "$host" "$port")" ] || continue
+        member=$(member_name "$host" "$port")
+        say "$member $host $port - 0 - - - -" >>"$work/layout"
+        on "$member" ping >/dev/null 2>&1 || drop_row "$work/layout" "$member"
+      done <"$work/reported"
+
+      reported sentinels >"$work/reported"
+      while read -r host port; do
+        if grep -Fq " $host $port " "$work/sentinels"; then continue; fi
+        member=$(member_name "$host" "$port")
+        say "$member $host $port -" >>"$work/sentinels"
+        watch "$member" sentinel master "$store" >/dev/null 2>&1 || drop_row "$work/sentinels" "$member"
+      done <"$work/reported"
+      [ -z "$(departing)$(departing_sentinels)" ] || look "$1"
+    }
+
+    departing_sentinels() { awk '$4 == "-" { print $1 }' "$work/sentinels"; }
 
     refused=no
     refuse() {
@@ -665,6 +805,8 @@ data:
     while read -r name rest; do
       until_true "sentinel $name does not answer" watches "$name"
     done <"$work/sentinels"
+    # A node that has left the blueprint may still be the primary.
+    discover any 2>/dev/null
     while read -r name rest; do
       host=$(seen "$name" ip)
       port=$(seen "$name" port)
@@ -687,12 +829,33 @@ data:
       exit 0
     fi
 
+    # A new sentinel that reached no other at its start watches the declared primary. If that node is not the primary and there
+    # has never been a failover, nothing else corrects it.
+    if owner=$(primary) && grep -q "^$owner primary " "$work/state"; then
+      awk -v host="$(field "$owner" 2)" -v port="$(field "$owner" 3)" '
+        $3 == host && $4 == port { replicas += $5; next }
+        $2 == 0 && $5 == 0 { misled = misled $1 "\n" }
+        END { if (replicas > 0) printf "%s", misled }' "$work/named" >"$work/misled"
+      while read -r name; do
+        change "$name" sentinel remove "$store"
+        change "$name" sentinel monitor "$store" "$(field "$owner" 2)" "$(field "$owner" 3)" 2
+        [ "$plan" = no ] || continue
+        # Its supervisor starts it again, with the login and the settings of sentinel.conf.
+        watch "$name" shutdown >/dev/null 2>&1 || true
+        until_true "sentinel $name has not restarted" watches "$name"
+      done <"$work/misled"
+      if [ "$plan" = yes ] && [ -s "$work/misled" ]; then
+        say 'plan: these sentinels would restart, and the other checks would follow; nothing was changed'
+        exit 0
+      fi
+    fi
+
     # --- 2. Check that every node responds and belongs to this set
     while read -r name rest; do
       until_true "$name does not answer" answers "$name"
-    done <"$work/layout"
+    done <"$work/declared"
     agreed() {
-      look all || return 1
+      discover all || return 1
       [ "$(awk '{ print $3, $4 }' "$work/named" | sort -u | wc -l)" -eq 1 ] || { echo "the sentinels name different primaries" >&2; return 1; }
     }
     until_true "the sentinels do not agree" agreed
@@ -726,9 +889,14 @@ data:
       known=$(seen "$name" num-slaves)
       others=$(seen "$name" num-other-sentinels)
       if [ "$known" -gt $(($(wc -l <"$work/layout") - 1)) ] || [ "$others" -gt $(($(wc -l <"$work/sentinels") - 1)) ]; then
-        say "note: $name remembers nodes or sentinels that are not declared; to remove them, run SENTINEL RESET $store on one sentinel at a time, half a minute apart"
+        say "note: $name remembers nodes or sentinels that are not declared; to remove them, run reshard.sh (on Kubernetes, roll.sh)"
       fi
     done <"$work/sentinels"
+    summary='all is as declared'
+    if [ -n "$(departing)$(departing_sentinels)" ]; then
+      summary='every declared node has joined'
+      say 'unfinished: undeclared nodes or sentinels still run; run reshard.sh (on Kubernetes, roll.sh)'
+    fi
     if [ "$plan" = yes ]; then
       if [ "$changes" = 0 ]; then say "nothing to do"; else say "plan: $changes commands; nothing was changed"; fi
       exit 0
@@ -736,7 +904,7 @@ data:
 
     # --- 4. Wait until there is one primary, every replica is in sync, and every sentinel sees a quorum and its peers
     works() {
-      look all || return 1
+      discover all || return 1
       owner=$(primary) || return 1
       awk -v owner="$owner" -v host="$(field "$owner" 2)" -v port="$(field "$owner" 3)" '
         $1 == owner && $2 != "primary" { print owner " is not the primary yet"; exit 1 }
@@ -751,7 +919,7 @@ data:
     }
     until_true "Redis is not healthy yet" works
     table
-    if [ "$changes" = 0 ]; then say "nothing to do: all is as declared"; else say "done: $changes commands"; fi
+    if [ "$changes" = 0 ]; then say "nothing to do: $summary"; else say "done: $changes commands"; fi
     if [ "$(field "$owner" 6)" != 0 ]; then say "note: $owner is the primary since a failover; failback.sh restores the declared one"; fi
   failback.sh: |
     #!/bin/sh
@@ -924,9 +1092,9 @@ data:
       done <"$work/sentinels"
     }
 
-    # primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
+    # primary: prints the primary according to the sentinel that knows the latest failover, and then the most replicas (F-RD-20).
     primary() {
-      sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
+      sort -k 2,2n -k 5,5n "$work/named" | tail -n 1 >"$work/latest"
       read -r _ _ host port _ <"$work/latest" || return 1
       found=$(called "$host" "$port")
       [ -n "$found" ] || return 1
@@ -937,17 +1105,88 @@ data:
     table() {
       printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
       while read -r name host port _ _ rank _ _ zone; do
-        declared=replica
-        if [ "$rank" = 0 ]; then declared=primary; fi
+        case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
         now=$(awk -v name="$name" '$1 == name { print $2 }' "$work/state")
         printf '%-24s %-14s %-9s %-9s %s\n' "$name" "$zone" "$declared" "${now:--}" "$host:$port"
       done <"$work/layout"
     }
 
+    # The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+    cp "$work/layout" "$work/declared"
+
+    # member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+    member_name() {
+      case $1 in
+      *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+      *) say "$1:$2" ;;
+      esac
+    }
+
+    # departing: prints the undeclared nodes that `discover` has found.
+    departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+    # await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+    await_network() {
+      [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+      network_deadline=$(($(date +%s) + 20))
+      until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+    }
+
+    # drop_row FILE NAME
+    drop_row() {
+      awk -v name="$2" '$1 != name' "$1" >"$1.new"
+      mv "$1.new" "$1"
+    }
+
+    cp "$work/sentinels" "$work/declared-sentinels"
+
+    # reported master|replicas|sentinels: prints the host and port of each server that a declared sentinel knows to be up.
+    reported() {
+      while read -r reporter _; do
+        if grep -q "^$reporter " "$work/declared-sentinels"; then watch "$reporter" sentinel "$1" "$store" || true; fi
+      done <"$work/named" | tr -d '\r' | awk '
+        previous == "ip" { host = $0 }
+        previous == "port" { port = $0 }
+        previous == "flags" && !/s_down/ { print host, port }
+        { previous = $0 }' | sort -u
+    }
+
+    # discover all|any: like `look`, but first adds the undeclared nodes and sentinels that respond. Such a node has the rank "-".
+    discover() {
+      cp "$work/declared" "$work/layout"
+      cp "$work/declared-sentinels" "$work/sentinels"
+      look "$1" || return 1
+      # An undeclared primary that no declared node follows belongs to another Redis.
+      primary >/dev/null || awk '
+        FILENAME ~ /state$/ { followed[$3, $4] = 1; next }
+        ($3, $4) in followed { found = 1 }
+        END { exit !found }' "$work/state" "$work/named" || return 0
+
+      { reported master && reported replicas; } >"$work/reported"
+      while read -r host port; do
+        [ -z "$(called "$host" "$port")" ] || continue
+        member=$(member_name "$host" "$port")
+        say "$member $host $port - 0 - - - -" >>"$work/layout"
+        on "$member" ping >/dev/null 2>&1 || drop_row "$work/layout" "$member"
+      done <"$work/reported"
+
+      reported sentinels >"$work/reported"
+      while read -r host port; do
+        if grep -Fq " $host $port " "$work/sentinels"; then continue; fi
+        member=$(member_name "$host" "$port")
+        say "$member $host $port -" >>"$work/sentinels"
+        watch "$member" sentinel master "$store" >/dev/null 2>&1 || drop_row "$work/sentinels" "$member"
+      done <"$work/reported"
+      [ -z "$(departing)$(departing_sentinels)" ] || look "$1"
+    }
+
+    departing_sentinels() { awk '$4 == "-" { print $1 }' "$work/sentinels"; }
+
     target=$(awk '$6 == 0 { print $1 }' "$work/layout")
 
     # --- 1. Check that all nodes and sentinels respond and agree; otherwise a failback is as risky as a failover
-    look all || fail "not every node and sentinel answers; left as it is"
+    await_network
+    discover all || fail "not every node and sentinel answers; left as it is"
     [ "$(awk '{ print $3, $4 }' "$work/named" | sort -u | wc -l)" -eq 1 ] || fail "the sentinels name different primaries; left as it is"
     owner=$(primary) || fail "the sentinels name no node of roles.md; left as it is"
     [ "$(info "$owner" replication role)" = master ] || fail "the sentinels name $owner, but it is not a primary yet; left as it is"
@@ -1176,6 +1415,7 @@ metadata:
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
     kustomize.toolkit.fluxcd.io/substitute: disabled
+    hagen.dev/rendered-digest: eae88dc1cc
 data:
   redis.conf: |
     # redis-pages-0, declared primary of pages, zone zone-a. Written by hagen: change the blueprint, not this file.
@@ -1307,12 +1547,13 @@ data:
     REDISCLI_AUTH=$(cat /run/secrets/redis/replica-password)
     export REDISCLI_AUTH
 
-    # Prints each sentinel's view: epoch host port known-replicas.
+    # Prints each sentinel's view: epoch host port known-replicas. A new sentinel that reached no other at its start names the declared
+    # primary, and knows no replica. So a sentinel that knows replicas counts half an epoch more.
     asked() {
       while read -r host port; do
         timeout 3 redis-cli -h "$host" -p "$port" --user replica --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key sentinel master pages </dev/null 2>/dev/null | tr -d '\r' | awk '
           NR % 2 { key = $0; next } { value[key] = $0 }
-          END { if (value["ip"] != "") print value["config-epoch"] + 0, value["ip"], value["port"], value["num-slaves"] + 0 }'
+          END { if (value["ip"] != "") print value["config-epoch"] (value["num-slaves"] > 0 ? ".5" : ""), value["ip"], value["port"], value["num-slaves"] + 0 }'
       done <<SENTINELS
     redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 26379
     redis-pages-1-0.redis-pages-nodes.cache.svc.cluster.local 26379
@@ -1547,6 +1788,8 @@ metadata:
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
+    hagen.dev/rendered-digest: eae88dc1cc
 spec:
   replicas: 1
   serviceName: redis-pages-nodes
@@ -1872,6 +2115,7 @@ metadata:
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
     kustomize.toolkit.fluxcd.io/substitute: disabled
+    hagen.dev/rendered-digest: f94529f4bc
 data:
   redis.conf: |
     # redis-pages-1, declared replica of pages, zone zone-b. Written by hagen: change the blueprint, not this file.
@@ -2003,12 +2247,13 @@ data:
     REDISCLI_AUTH=$(cat /run/secrets/redis/replica-password)
     export REDISCLI_AUTH
 
-    # Prints each sentinel's view: epoch host port known-replicas.
+    # Prints each sentinel's view: epoch host port known-replicas. A new sentinel that reached no other at its start names the declared
+    # primary, and knows no replica. So a sentinel that knows replicas counts half an epoch more.
     asked() {
       while read -r host port; do
         timeout 3 redis-cli -h "$host" -p "$port" --user replica --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key sentinel master pages </dev/null 2>/dev/null | tr -d '\r' | awk '
           NR % 2 { key = $0; next } { value[key] = $0 }
-          END { if (value["ip"] != "") print value["config-epoch"] + 0, value["ip"], value["port"], value["num-slaves"] + 0 }'
+          END { if (value["ip"] != "") print value["config-epoch"] (value["num-slaves"] > 0 ? ".5" : ""), value["ip"], value["port"], value["num-slaves"] + 0 }'
       done <<SENTINELS
     redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 26379
     redis-pages-1-0.redis-pages-nodes.cache.svc.cluster.local 26379
@@ -2243,6 +2488,8 @@ metadata:
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
+    hagen.dev/rendered-digest: f94529f4bc
 spec:
   replicas: 1
   serviceName: redis-pages-nodes
@@ -2568,6 +2815,7 @@ metadata:
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
     kustomize.toolkit.fluxcd.io/substitute: disabled
+    hagen.dev/rendered-digest: '8aa6bc1ac6'
 data:
   redis.conf: |
     # redis-pages-2, declared replica of pages, zone zone-c. Written by hagen: change the blueprint, not this file.
@@ -2699,12 +2947,13 @@ data:
     REDISCLI_AUTH=$(cat /run/secrets/redis/replica-password)
     export REDISCLI_AUTH
 
-    # Prints each sentinel's view: epoch host port known-replicas.
+    # Prints each sentinel's view: epoch host port known-replicas. A new sentinel that reached no other at its start names the declared
+    # primary, and knows no replica. So a sentinel that knows replicas counts half an epoch more.
     asked() {
       while read -r host port; do
         timeout 3 redis-cli -h "$host" -p "$port" --user replica --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key sentinel master pages </dev/null 2>/dev/null | tr -d '\r' | awk '
           NR % 2 { key = $0; next } { value[key] = $0 }
-          END { if (value["ip"] != "") print value["config-epoch"] + 0, value["ip"], value["port"], value["num-slaves"] + 0 }'
+          END { if (value["ip"] != "") print value["config-epoch"] (value["num-slaves"] > 0 ? ".5" : ""), value["ip"], value["port"], value["num-slaves"] + 0 }'
       done <<SENTINELS
     redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 26379
     redis-pages-1-0.redis-pages-nodes.cache.svc.cluster.local 26379
@@ -2939,6 +3188,8 @@ metadata:
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
+    hagen.dev/rendered-digest: '8aa6bc1ac6'
 spec:
   replicas: 1
   serviceName: redis-pages-nodes
@@ -3251,7 +3502,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-pages-bootstrap-f891b3e2d7
+  name: redis-pages-bootstrap-c89e7c57f5
   namespace: cache
   labels:
     app.kubernetes.io/component: job

@@ -71,6 +71,11 @@ hagen_files:
     group: root
     mode: '0644'
     restart: [redis-pages-backup.timer]
+  - src: home/redis/pages/reshard.sh
+    dest: /etc/redis/reshard.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: home/redis/pages/restart.sh
     dest: /etc/redis/restart.sh
     owner: root

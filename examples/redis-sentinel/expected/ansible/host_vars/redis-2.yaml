@@ -60,6 +60,11 @@ hagen_files:
     owner: root
     group: root
     mode: '0755'
+  - src: home/redis/pages/reshard.sh
+    dest: /etc/redis/reshard.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: home/redis/pages/restart.sh
     dest: /etc/redis/restart.sh
     owner: root

@@ -396,6 +396,7 @@ redis_layout() {
     elif [[ $said != *'nothing to do'* ]] && changes 'repair the layout with bootstrap.sh'; then
         said=$("${run[@]}" "HAGEN_WAIT=$limit" sh "$4/bootstrap.sh" 2>&1) || fail "$said"
     fi
+    if [[ ${said:-} == *unfinished:* ]]; then note "the shards or replicas are not as declared yet: run $4/reshard.sh"; fi
     # This node may have restarted since the others got their files, so its own start says nothing here.
     files=$(newer "$(stat -c %Y "$state/$1.layout" 2>/dev/null || date +%s)" "$2")
     if [ -n "$files" ] && [ -e "$state/$1.layout" ] && changes "load$files on all nodes"; then
@@ -465,6 +466,7 @@ redis-1)
         rendered_file home/redis/pages/failback.sh /etc/redis/failback.sh root root 0755
         rendered_file home/redis/pages/redis-pages-backup.service /etc/systemd/system/redis-pages-backup.service root root 0644
         rendered_file home/redis/pages/redis-pages-backup.timer /etc/systemd/system/redis-pages-backup.timer root root 0644
+        rendered_file home/redis/pages/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/pages/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/pages/restore.sh /etc/redis/restore.sh root root 0755
         rendered_file home/redis/pages/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
@@ -528,6 +530,7 @@ redis-2)
         rendered_file home/redis/pages/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/pages/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/pages/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/pages/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/pages/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/pages/restore.sh /etc/redis/restore.sh root root 0755
         rendered_file home/redis/pages/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
@@ -587,6 +590,7 @@ redis-3)
         rendered_file home/redis/pages/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/pages/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/pages/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/pages/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/pages/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/pages/restore.sh /etc/redis/restore.sh root root 0755
         rendered_file home/redis/pages/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644

@@ -94,6 +94,7 @@ pack redis-1 \
     home/redis/pages/failback.sh \
     home/redis/pages/redis-pages-backup.service \
     home/redis/pages/redis-pages-backup.timer \
+    home/redis/pages/reshard.sh \
     home/redis/pages/restart.sh \
     home/redis/pages/restore.sh \
     home/redis/pages/sysctl.conf
@@ -109,6 +110,7 @@ pack redis-2 \
     home/redis/pages/bootstrap.sh \
     home/redis/pages/certificates.sh \
     home/redis/pages/failback.sh \
+    home/redis/pages/reshard.sh \
     home/redis/pages/restart.sh \
     home/redis/pages/restore.sh \
     home/redis/pages/sysctl.conf
@@ -124,6 +126,7 @@ pack redis-3 \
     home/redis/pages/bootstrap.sh \
     home/redis/pages/certificates.sh \
     home/redis/pages/failback.sh \
+    home/redis/pages/reshard.sh \
     home/redis/pages/restart.sh \
     home/redis/pages/restore.sh \
     home/redis/pages/sysctl.conf

@@ -158,6 +158,27 @@ data:
     /etc/pgbackrest/job/versions.sh || echo "trying the backup anyway" >&2
     # If two backups start together, let the full one go first.
     [ "$TYPE" = full ] || sleep 30
+    # A member without a pod has no address. Ask several times, because a new pod's first requests may be refused.
+    has_address() {
+        for _ in 1 2 3; do
+            if getent ahosts "$1" >/dev/null; then return 0; fi
+            sleep 2
+        done
+        return 1
+    }
+    # In every command, pgBackRest would wait a minute for each such member. After a restore, the standbys wait for this backup.
+    sed '/^pg[0-9]*-/d' "$PGBACKREST_CONFIG" >/tmp/members.conf
+    printf '\n[%s]\n' "$STANZA" >>/tmp/members.conf
+    listed=0
+    while read -r option host; do
+        if has_address "$host"; then
+            listed=$((listed + 1))
+            sed -n "s/^$option-/pg$listed-/p" "$PGBACKREST_CONFIG" >>/tmp/members.conf
+        else
+            echo "$host has no address, and is left out" >&2
+        fi
+    done < <(sed -n 's/^\(pg[0-9]*\)-host=/\1 /p' "$PGBACKREST_CONFIG")
+    [ "$listed" = 0 ] || export PGBACKREST_CONFIG=/tmp/members.conf
     # Does nothing if the stanza exists, and refuses if it belongs to another cluster.
     pgbackrest --stanza="$STANZA" stanza-create || echo "stanza-create failed; trying the backup anyway" >&2
     failed=0

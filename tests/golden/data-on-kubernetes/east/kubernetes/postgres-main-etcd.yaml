@@ -65,6 +65,7 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    hagen.dev/rendered-digest: '404494ae46dacb83'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled

@@ -147,7 +147,7 @@ spec:
   loadBalancerSourceRanges:
     - '10.0.0.0/8'
 ---
-# Pods read this at startup. To change `bootstrap.dcs` in a running cluster, use `patronictl edit-config` (R-PG-34).
+# Pods read this at startup. The cluster's settings Deployment merges a changed `bootstrap.dcs` into the running cluster.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -165,6 +165,7 @@ metadata:
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
     kustomize.toolkit.fluxcd.io/substitute: disabled
+    hagen.dev/rendered-digest: '977a196b6d29387e'
 data:
   patroni.yml: |
     # Name, addresses and passwords come from PATRONI_… in each pod's environment. PostgreSQL parameters are in bootstrap.dcs:
@@ -341,6 +342,19 @@ data:
         echo "start: $*" >&2
         problems=$((problems + 1))
     }
+
+    major=16
+    bin=/usr/lib/postgresql/16/bin
+    data=/var/lib/postgresql/16/main
+    [ -x "$bin/postgres" ] || complain "the blueprint has version $major, but this image lacks $bin/postgres. Use an image of PostgreSQL $major."
+    # Each major version has its own data directory. Patroni would take a new one for an empty member.
+    if [ ! -e "$data/PG_VERSION" ]; then
+        for other in "${data%/*/*}"/*/"${data##*/}/PG_VERSION"; do
+            [ -e "$other" ] || continue
+            complain "this volume has the data of PostgreSQL $(cat "$other"), which version $major cannot read. The data is unchanged." \
+                'Set version and image back, apply, and delete this pod. To upgrade, see "Major versions" in docs/patroni.md of hagen.'
+        done
+    fi
 
     # version PROGRAM ARGUMENT: prints the version that the program reports.
     version() { "$@" 2>&1 | grep -Eo '[0-9]+(\.[0-9]+)+' | head -n 1; }
@@ -564,6 +578,7 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    hagen.dev/rendered-digest: 'c1e9beeb022729f7'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -990,6 +1005,16 @@ spec:
       ports:
         - protocol: TCP
           port: 8432
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/component: settings
+              app.kubernetes.io/instance: postgres-main
+              app.kubernetes.io/name: patroni-settings
+              app.kubernetes.io/part-of: store
+      ports:
+        - protocol: TCP
+          port: 8008
   egress:
     - to:
         - podSelector:

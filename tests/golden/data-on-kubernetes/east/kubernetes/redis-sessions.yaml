@@ -147,7 +147,11 @@ data:
     # can_take_over INFO: the disruption budget counts a ready pod as a replacement for the primary (F-RD-23).
     can_take_over() {
       # A node with a new volume is a primary without slots until the bootstrap Job has given it its role. Slots begin at field 9.
-      if known cluster nodes | awk '$3 ~ /myself,master/ && NF < 9 { empty = 1 } END { exit !empty }'; then return 1; fi
+      # A new shard is ready once it has a replica, so that a deployment does not wait for the resharding.
+      known cluster nodes | awk '
+        $3 ~ /myself,master/ && NF < 9 { empty = $1 }
+        { followed[$4] = 1 }
+        END { exit (empty != "" && !(empty in followed)) }' || return 1
       # A replica that has just lost its primary stays ready, or a drain could evict it in the middle of the failover. Redis reports
       # -1 seconds if the link has never been up.
       printf '%s\n' "$1" | awk -F: -v limit=50 '
@@ -240,7 +244,7 @@ data:
   bootstrap.sh: |
     #!/bin/sh
     # Forms the Redis Cluster sessions in east exactly as declared (roles.md), and repairs it: a node that came back empty
-    # rejoins as a replica of its shard.
+    # rejoins as a replica of its shard. A new shard joins without slots, and undeclared nodes stay: reshard.sh finishes such a change.
     #
     #   bootstrap.sh          applies the changes and prints each command
     #   bootstrap.sh --plan   only prints the commands; --dry-run does the same
@@ -393,14 +397,97 @@ data:
 
     # table: prints the current roles next to the declared ones.
     table() {
-      printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
-      while read -r name host port _ shard rank first last zone; do
-        declared=replica
-        if [ "$rank" = 0 ]; then declared=primary; fi
+      printf '%-6s %-24s %-14s %-9s %-9s %s\n' shard node zone declared now 'address and slots'
+      while read -r name host port _ shard rank _ _ zone; do
+        case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
         now=$(awk -v name="$name" '$1 == name { print $3 }' "$work/state")
-        printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' "$shard" "$first-$last" "$name" "$zone" "$declared" "$now" "$host:$port"
+        held=$(awk -v name="$name" '$1 == name && $5 != "-" { print " " $5 }' "$work/state")
+        printf '%-6s %-24s %-14s %-9s %-9s %s\n' "$shard" "$name" "$zone" "$declared" "$now" "$host:$port$held"
       done <"$work/layout"
     }
+
+    # The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+    cp "$work/layout" "$work/declared"
+
+    # member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+    member_name() {
+      case $1 in
+      *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+      *) say "$1:$2" ;;
+      esac
+    }
+
+    # departing: prints the undeclared nodes that `discover` has found.
+    departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+    # await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+    await_network() {
+      [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+      network_deadline=$(($(date +%s) + 20))
+      until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+    }
+
+    # drop_row FILE NAME
+    drop_row() {
+      awk -v name="$2" '$1 != name' "$1" >"$1.new"
+      mv "$1.new" "$1"
+    }
+
+    # discover all|any: like `look`, but first adds the undeclared nodes that respond to the layout. Such a node has the rank "-".
+    # Its shard is that of the declared nodes that have the same primary, or else "-".
+    discover() {
+      cp "$work/declared" "$work/layout"
+      look "$1" || return 1
+      awk 'FILENAME ~ /state$/ { answered[$2] = 1; next }
+        !($2 in answered) && $3 !~ /handshake|noaddr|fail(,|$)/ && !seen[$2]++ { print $1, $2 }
+      ' "$work/state" "$work/views" >"$work/reported"
+      while read -r reporter member_id; do add_member "$reporter" "$member_id"; done <"$work/reported"
+      [ -n "$(departing)" ] || return 0
+
+      look "$1" || return 1
+      awk '{ group = ($3 == "primary" ? $2 : $4) }
+        $7 != "-" { shard[group] = $6 }
+        $7 == "-" && (group in shard) { $6 = shard[group] }
+        { print }' "$work/state" >"$work/state.new"
+      mv "$work/state.new" "$work/state"
+      awk 'FNR == NR { shard[$1] = $6; next } $1 in shard { $5 = shard[$1] } { print }' "$work/state" "$work/layout" >"$work/layout.new"
+      mv "$work/layout.new" "$work/layout"
+    }
+
+    # add_member REPORTER ID: adds a node that REPORTER knows. CLUSTER NODES gives its address as IP:PORT@BUS,HOSTNAME.
+    add_member() {
+      on "$1" cluster nodes | awk -v id="$2" '$1 == id {
+        split($2, names, ",")
+        split(names[1], ports, "@")
+        match(ports[1], /:[0-9]+$/)
+        print (names[2] != "" ? names[2] : substr(ports[1], 1, RSTART - 1)), substr(ports[1], RSTART + 1), ports[2]
+      }' >"$work/address"
+      read -r host port bus <"$work/address" || return 0
+      if grep -Fq " $host $port " "$work/layout"; then return 0; fi
+      member=$(member_name "$host" "$port")
+      [ -z "$(field "$member" 1)" ] || return 0
+      say "$member $host $port $bus - - - - -" >>"$work/layout"
+      # Another node may have got this address since.
+      [ "$(on "$member" cluster myid 2>/dev/null)" = "$2" ] || drop_row "$work/layout" "$member"
+    }
+
+    # state_of NAME COLUMN: prints one value from the last `look`.
+    state_of() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/state"; }
+
+    # owner_of SHARD: prints the node that has the shard's slots, or that will get them.
+    owner_of() {
+      awk -v shard="$1" '$6 == shard && $5 != "-" { owner = $1 } $6 == shard && $7 == 0 { declared = $1 }
+        END { print (owner != "" ? owner : declared) }' "$work/state"
+    }
+
+    # has_open_slots: succeeds if a slot is on its way to another node. Redis shows such a slot in brackets.
+    has_open_slots() { awk '$5 ~ /\[/ { found = 1 } END { exit !found }' "$work/state"; }
+
+    # each_slot: reads lists such as 0-99,512, and prints one slot on each line.
+    each_slot() {
+      tr , '\n' | awk -F- '/^[0-9]/ { for (slot = $1 + 0; slot <= $NF + 0; slot++) print slot }'
+    }
+
 
     refused=no
     refuse() {
@@ -422,11 +509,10 @@ data:
     while read -r name rest; do
       until_true "$name does not answer" answers "$name"
     done <"$work/layout"
-    look all || fail "a node stopped answering"
+    discover all || fail "a node stopped answering"
 
     # --- 2. Check that the running cluster fits the declared layout, before changing anything
-    # A shard can be replaced only if its nodes are running, empty and alone, and every node sees the holder of exactly its slots as
-    # failed. If a copy still exists, recover it with a failover instead.
+    # A shard can be replaced only if its nodes are running, empty and alone. If a copy still exists, recover it with a failover instead.
     : >"$work/lost"
     for shard in $replace; do
       awk -v shard="$shard" '$6 == shard' "$work/state" >"$work/members"
@@ -436,54 +522,69 @@ data:
           refuse "shard $shard is not lost: $name $(if [ "$slots" != - ]; then echo "holds the slots $slots"; else echo "follows $primary"; fi)"
         fi
       done <"$work/members"
-      # Also forget failed nodes without slots: these are the old replicas.
-      awk -v slots="$(awk 'NR == 1 { print $NF }' "$work/members")" '
-        FNR == NR { declared[$2] = 1; next }
-        !($2 in declared) {
-          seen[$2] = 1
-          if ($3 !~ /fail|noaddr/ || $5 != "-" && $5 != slots) keep[$2] = 1
-        }
-        END { for (id in seen) if (!(id in keep)) print id }' "$work/state" "$work/views" >>"$work/lost"
     done
-    # An undeclared node that holds slots or is alive means a different layout.
+    # Nodes that are remembered but do not respond: id, whether every node sees it as failed and none follows it, and its slots.
     awk '
-      FNR == NR { declared[$2] = 1; next }
-      !($2 in declared) && $3 !~ /handshake/ {
-        if ($5 != "-") print "slots", $2, $5; else if ($3 ~ /fail|noaddr/) print "gone", $2, "-"; else print "alive", $2, $1
-      }' "$work/state" "$work/views" | sort -u >"$work/strangers"
-    while read -r kind id what; do
+      FNR == NR { answers[$2] = 1; needed[$4] = 1; next }
+      !($2 in answers) && $3 !~ /handshake/ {
+        if (!($2 in slots) || $5 != "-") slots[$2] = $5
+        if ($3 !~ /fail|noaddr/) needed[$2] = 1
+      }
+      END { for (id in slots) print id, (id in needed ? "no" : "yes"), slots[id] }' "$work/state" "$work/views" | sort >"$work/strangers"
+    # Abandon no more shards than were named. Failed nodes without slots are their old replicas.
+    replaced=$(say "$replace" | tr ' ' '\n' | sort -u | wc -w)
+    if [ -n "$replace" ] && [ "$(awk '$3 != "-"' "$work/strangers" | wc -l)" -le "$replaced" ]; then
+      awk '$2 == "yes" { print $1 }' "$work/strangers" >"$work/lost"
+    fi
+    while read -r id _ slots; do
       if grep -qx "$id" "$work/lost"; then continue; fi
-      case $kind in
-      slots) refuse "slots $what belong to node $id, which is not declared" ;;
-      alive) refuse "node $id, which $what knows, is not declared" ;;
-      gone) say "note: node $id is gone but still remembered; CLUSTER FORGET $id on every node removes it" ;;
-      esac
+      if [ "$slots" = - ]; then
+        say "note: node $id is gone but still remembered; reshard.sh (on Kubernetes, roll.sh) removes it"
+      else
+        refuse "slots $slots belong to node $id, which is not declared and does not respond"
+      fi
     done <"$work/strangers"
 
-    # Each shard must have at most one owner, with exactly the declared slots; the others follow it or are empty.
+    # Only slots that no node has are assigned here, so new nodes never form a second cluster.
+    awk 'FNR == NR { answers[$2] = 1; next } ($2 in answers) && !seen[$5]++ { print $5 }' "$work/state" "$work/views" | each_slot |
+      awk '{ held[$1] = 1 } END { for (slot = 0; slot < 16384; slot++) if (!(slot in held)) print slot }' >"$work/free"
+    resharded=$(awk '$5 != "-" && $5 != $8 { found = 1 } END { print (found ? "yes" : "no") }' "$work/state")
+    if [ "$resharded" = yes ]; then
+      if [ -s "$work/free" ] && [ -z "$replace" ]; then refuse "$(($(wc -l <"$work/free"))) slots belong to no node that responds"; fi
+      # If two clusters met, one of them would lose its slots and their keys.
+      apart=$(awk 'FNR == NR { if ($5 != "-") owner[$2] = $1; next }
+        { knows[$1, $2] = 1 }
+        END { for (a in owner) for (b in owner) if (!((owner[a], b) in knows)) { print owner[a] " and " owner[b]; exit } }
+      ' "$work/state" "$work/views")
+      if [ -n "$apart" ] && [ -n "$(cut -d ' ' -f 5 "$work/state" | each_slot | sort | uniq -d)" ]; then
+        refuse "$apart belong to different clusters"
+      fi
+    fi
+
+    # Each shard must have at most one owner; the others follow it or are empty.
     : >"$work/owners"
     : >"$work/joins"
-    awk '{ print $5 + 0 }' "$work/layout" | sort -nu >"$work/shards"
+    awk '{ print $5 + 0 }' "$work/declared" | sort -nu >"$work/shards"
     while read -r shard; do
       awk -v shard="$shard" '$6 == shard' "$work/state" >"$work/members"
       owner=
       owner_id=
       while read -r name id role primary slots rest; do
         [ "$slots" != - ] || continue
-        own=${rest##* }
-        if [ "$slots" != "$own" ]; then refuse "$name holds the slots $slots; declared for shard $shard: $own"; fi
         if [ -n "$owner" ]; then refuse "shard $shard has two owners: $owner and $name"; fi
         owner=$name
         owner_id=$id
       done <"$work/members"
+      # The declared primary of a new shard may have replicas before it has slots.
+      if [ -z "$owner" ]; then owner_id=$(awk '$7 == 0 && $3 == "primary" { print $2 }' "$work/members"); fi
       while read -r name id role primary slots rest; do
         [ "$slots" = - ] || continue
         if [ "$role" = replica ]; then
           of=$(awk -v id="$primary" '$2 == id { print $6 }' "$work/state")
-          if [ -z "$owner" ]; then
-            refuse "$name follows $primary, but nobody holds the slots of shard $shard"
-          elif [ -n "$of" ] && [ "$of" != "$shard" ]; then
+          if [ -n "$of" ] && [ "$of" != "$shard" ]; then
             refuse "$name follows a node of shard $of; declared: shard $shard"
+          elif [ -z "$owner" ] && [ "$primary" != "$owner_id" ]; then
+            refuse "$name follows $primary, but nobody holds the slots of shard $shard"
           fi
           [ "$primary" = "$owner_id" ] || printf '%s %s\n' "$name" "$shard" >>"$work/joins"
         else
@@ -495,7 +596,7 @@ data:
       printf '%s %s\n' "$shard" "${owner:--}" >>"$work/owners"
     done <"$work/shards"
     if [ "$refused" = yes ]; then
-      echo "Nothing was changed: the running cluster does not match the declared layout. To move slots or nodes, use redis-cli --cluster reshard, or change the blueprint. For a shard that lost every copy, see README.md." >&2
+      echo "Nothing was changed: the running cluster does not match the declared layout. Start any node that is down. If nodes are in other shards, list the running shards under \`layout\` in the blueprint. For a shard that lost every copy, see README.md." >&2
       table >&2
       exit 3
     fi
@@ -517,15 +618,35 @@ data:
         if [ "$epoch" -gt "$highest" ]; then highest=$epoch; fi
       done <"$work/layout"
     fi
+    # free_ranges SHARD: prints the first and last slot of each range that a shard without slots gets now.
+    free_ranges() {
+      if [ "$resharded" = no ]; then
+        awk -v shard="$1" '$5 == shard && $6 == 0 { print $7, $8 }' "$work/layout"
+        return
+      fi
+      # The replaced shards share the free slots. restore.sh finds the keys of any slots in a backup.
+      position=$(say "$replace" | tr ' ' '\n' | sort -u | awk -v shard="$1" 'NF { count++ } NF && $1 == shard { print count }')
+      awk -v position="${position:-0}" -v parts="$replaced" -v total="$(wc -l <"$work/free")" '
+        int((NR - 1) * parts / total) + 1 == position { mine[$1] = 1 }
+        END {
+          for (slot = 0; slot < 16384; slot++) {
+            if ((slot in mine) && !((slot - 1) in mine)) print slot
+            if ((slot in mine) && !((slot + 1) in mine)) print slot
+          }
+        }' "$work/free"
+    }
     while read -r shard owner; do
       [ "$owner" = - ] || continue
+      ranges=$(free_ranges "$shard")
+      [ -n "$ranges" ] || continue
       primary=$(awk -v shard="$shard" '$5 == shard && $6 == 0 { print $1 }' "$work/layout")
       known=$(awk -v name="$primary" '$1 == name' "$work/views" | wc -l)
       if [ "$((known))" -eq 1 ] && [ "$(info "$primary" cluster cluster_my_epoch)" = 0 ]; then
         # Start with distinct epochs, to avoid conflicts later.
         change "$primary" cluster set-config-epoch $((highest + shard + 1))
       fi
-      change "$primary" cluster addslotsrange "$(field "$primary" 7)" "$(field "$primary" 8)"
+      # shellcheck disable=SC2086  # one argument for each number
+      change "$primary" cluster addslotsrange $ranges
     done <"$work/owners"
 
     # --- 4. Introduce the nodes to each other
@@ -568,6 +689,14 @@ data:
       change "$name" cluster replicate "$owner_id"
     done <"$work/joins"
 
+    # is_unfinished: succeeds if the cluster has undeclared nodes, an open slot, or a shard that waits for slots.
+    is_unfinished() { [ -n "$(departing)" ] || has_open_slots || { [ ! -s "$work/free" ] && grep -q ' -$' "$work/owners"; }; }
+    summary='all is as declared'
+    if is_unfinished; then
+      summary='every declared node has joined'
+      say 'unfinished: slots must move, or nodes must leave; run reshard.sh (on Kubernetes, roll.sh)'
+    fi
+
     if [ "$plan" = yes ]; then
       if [ "$changes" = 0 ]; then say "nothing to do"; else say "plan: $changes commands; nothing was changed"; fi
       exit 0
@@ -581,23 +710,29 @@ data:
         if [ "$(info "$name" replication role)" = slave ]; then
           [ "$(info "$name" replication master_link_status)" = up ] || { echo "$name: no link to its primary" >&2; return 1; }
         fi
-      done <"$work/layout"
+      done <"$work/declared"
     }
     until_true "the cluster does not work yet" works
     as_declared() {
-      look all || return 1
+      discover all || return 1
       # Every node must see each member of a shard follow the shard's owner.
       awk '
-        FNR == NR { shard[$2] = $6; name[$2] = $1; if ($5 != "-") owner[$6] = $2; next }
+        FNR == NR {
+          if ($6 != "-") shard[$2] = $6
+          name[$2] = $1
+          has_slots[$2] = ($5 ~ /^[0-9]/)
+          if ($5 != "-" || $7 == 0 && !($6 in owner)) owner[$6] = $2
+          next
+        }
         ($2 in shard) && $2 != owner[shard[$2]] && $4 != owner[shard[$2]] {
           print $1 ": " name[$2] " does not follow the owner of its shard"; exit 1 }
-        ($2 in shard) && $2 == owner[shard[$2]] && $5 == "-" { print $1 ": " name[$2] " has no slots yet"; exit 1 }
+        has_slots[$2] && $5 == "-" { print $1 ": " name[$2] " has no slots yet"; exit 1 }
       ' "$work/state" "$work/views" >&2
     }
     until_true "the layout is not the declared one" as_declared
     table
-    if [ "$changes" = 0 ]; then say "nothing to do: all is as declared"; else say "done: $changes commands"; fi
-    if awk '($7 == 0) != ($3 == "primary") { found = 1 } END { exit !found }' "$work/state"; then
+    if [ "$changes" = 0 ]; then say "nothing to do: $summary"; else say "done: $changes commands"; fi
+    if awk '$7 != "-" && ($7 == 0) != ($3 == "primary") { found = 1 } END { exit !found }' "$work/state"; then
       say "note: some roles differ since a failover; failback.sh restores the declared ones"
     fi
   failback.sh: |
@@ -744,14 +879,97 @@ data:
 
     # table: prints the current roles next to the declared ones.
     table() {
-      printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
-      while read -r name host port _ shard rank first last zone; do
-        declared=replica
-        if [ "$rank" = 0 ]; then declared=primary; fi
+      printf '%-6s %-24s %-14s %-9s %-9s %s\n' shard node zone declared now 'address and slots'
+      while read -r name host port _ shard rank _ _ zone; do
+        case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
         now=$(awk -v name="$name" '$1 == name { print $3 }' "$work/state")
-        printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' "$shard" "$first-$last" "$name" "$zone" "$declared" "$now" "$host:$port"
+        held=$(awk -v name="$name" '$1 == name && $5 != "-" { print " " $5 }' "$work/state")
+        printf '%-6s %-24s %-14s %-9s %-9s %s\n' "$shard" "$name" "$zone" "$declared" "$now" "$host:$port$held"
       done <"$work/layout"
     }
+
+    # The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+    cp "$work/layout" "$work/declared"
+
+    # member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+    member_name() {
+      case $1 in
+      *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+      *) say "$1:$2" ;;
+      esac
+    }
+
+    # departing: prints the undeclared nodes that `discover` has found.
+    departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+    # await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+    await_network() {
+      [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+      network_deadline=$(($(date +%s) + 20))
+      until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+    }
+
+    # drop_row FILE NAME
+    drop_row() {
+      awk -v name="$2" '$1 != name' "$1" >"$1.new"
+      mv "$1.new" "$1"
+    }
+
+    # discover all|any: like `look`, but first adds the undeclared nodes that respond to the layout. Such a node has the rank "-".
+    # Its shard is that of the declared nodes that have the same primary, or else "-".
+    discover() {
+      cp "$work/declared" "$work/layout"
+      look "$1" || return 1
+      awk 'FILENAME ~ /state$/ { answered[$2] = 1; next }
+        !($2 in answered) && $3 !~ /handshake|noaddr|fail(,|$)/ && !seen[$2]++ { print $1, $2 }
+      ' "$work/state" "$work/views" >"$work/reported"
+      while read -r reporter member_id; do add_member "$reporter" "$member_id"; done <"$work/reported"
+      [ -n "$(departing)" ] || return 0
+
+      look "$1" || return 1
+      awk '{ group = ($3 == "primary" ? $2 : $4) }
+        $7 != "-" { shard[group] = $6 }
+        $7 == "-" && (group in shard) { $6 = shard[group] }
+        { print }' "$work/state" >"$work/state.new"
+      mv "$work/state.new" "$work/state"
+      awk 'FNR == NR { shard[$1] = $6; next } $1 in shard { $5 = shard[$1] } { print }' "$work/state" "$work/layout" >"$work/layout.new"
+      mv "$work/layout.new" "$work/layout"
+    }
+
+    # add_member REPORTER ID: adds a node that REPORTER knows. CLUSTER NODES gives its address as IP:PORT@BUS,HOSTNAME.
+    add_member() {
+      on "$1" cluster nodes | awk -v id="$2" '$1 == id {
+        split($2, names, ",")
+        split(names[1], ports, "@")
+        match(ports[1], /:[0-9]+$/)
+        print (names[2] != "" ? names[2] : substr(ports[1], 1, RSTART - 1)), substr(ports[1], RSTART + 1), ports[2]
+      }' >"$work/address"
+      read -r host port bus <"$work/address" || return 0
+      if grep -Fq " $host $port " "$work/layout"; then return 0; fi
+      member=$(member_name "$host" "$port")
+      [ -z "$(field "$member" 1)" ] || return 0
+      say "$member $host $port $bus - - - - -" >>"$work/layout"
+      # Another node may have got this address since.
+      [ "$(on "$member" cluster myid 2>/dev/null)" = "$2" ] || drop_row "$work/layout" "$member"
+    }
+
+    # state_of NAME COLUMN: prints one value from the last `look`.
+    state_of() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/state"; }
+
+    # owner_of SHARD: prints the node that has the shard's slots, or that will get them.
+    owner_of() {
+      awk -v shard="$1" '$6 == shard && $5 != "-" { owner = $1 } $6 == shard && $7 == 0 { declared = $1 }
+        END { print (owner != "" ? owner : declared) }' "$work/state"
+    }
+
+    # has_open_slots: succeeds if a slot is on its way to another node. Redis shows such a slot in brackets.
+    has_open_slots() { awk '$5 ~ /\[/ { found = 1 } END { exit !found }' "$work/state"; }
+
+    # each_slot: reads lists such as 0-99,512, and prints one slot on each line.
+    each_slot() {
+      tr , '\n' | awk -F- '/^[0-9]/ { for (slot = $1 + 0; slot <= $NF + 0; slot++) print slot }'
+    }
+
 
     # in_sync NAME: succeeds if the node is in sync with its primary.
     in_sync() {
@@ -774,6 +992,9 @@ data:
       done <"$work/others"
     }
 
+    await_network
+    # The current primary of a shard may be a node that is no longer declared.
+    discover any 2>/dev/null
     left=0
     awk '$6 == 0 { print $1, $5 }' "$work/layout" >"$work/primaries"
     while read -r name shard; do
@@ -785,7 +1006,7 @@ data:
       if [ "$role" = master ]; then
         slots=$(on "$name" cluster nodes | awk '$3 ~ /myself/ { print (NF > 8 ? $9 : "-") }')
         if [ "$slots" = - ]; then
-          say "shard $shard: $name is a primary without slots: run bootstrap.sh first"
+          say "shard $shard: $name is a primary without slots: run bootstrap.sh first, or reshard.sh if the shard is new"
           left=$((left + 1))
         else
           say "shard $shard: $name is its primary, as declared"
@@ -843,6 +1064,9 @@ data:
     # Stop traffic from the services. Run it on the host or in the pod of NODE while the node and the cluster run, one shard at a
     # time. It stops the node, and the supervisor restarts it. Meanwhile failover is blocked, because an empty replica that took over
     # would empty the shard again. Old files are moved aside, never deleted.
+    #
+    # NODE gets the keys of the slots that it has now. If the set has other shards, a temporary redis-server collects those keys
+    # from its files. That takes the memory of one saved shard; extract.sh can do it on another machine.
     # Exit status 0: the shard has the keys of the snapshot. 1: failed. 2: wrong usage. 3: refused, nothing was changed.
     set -eu
     umask 077
@@ -991,14 +1215,97 @@ data:
 
     # table: prints the current roles next to the declared ones.
     table() {
-      printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
-      while read -r name host port _ shard rank first last zone; do
-        declared=replica
-        if [ "$rank" = 0 ]; then declared=primary; fi
+      printf '%-6s %-24s %-14s %-9s %-9s %s\n' shard node zone declared now 'address and slots'
+      while read -r name host port _ shard rank _ _ zone; do
+        case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
         now=$(awk -v name="$name" '$1 == name { print $3 }' "$work/state")
-        printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' "$shard" "$first-$last" "$name" "$zone" "$declared" "$now" "$host:$port"
+        held=$(awk -v name="$name" '$1 == name && $5 != "-" { print " " $5 }' "$work/state")
+        printf '%-6s %-24s %-14s %-9s %-9s %s\n' "$shard" "$name" "$zone" "$declared" "$now" "$host:$port$held"
       done <"$work/layout"
     }
+
+    # The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+    cp "$work/layout" "$work/declared"
+
+    # member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+    member_name() {
+      case $1 in
+      *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+      *) say "$1:$2" ;;
+      esac
+    }
+
+    # departing: prints the undeclared nodes that `discover` has found.
+    departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+    # await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+    await_network() {
+      [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+      network_deadline=$(($(date +%s) + 20))
+      until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+    }
+
+    # drop_row FILE NAME
+    drop_row() {
+      awk -v name="$2" '$1 != name' "$1" >"$1.new"
+      mv "$1.new" "$1"
+    }
+
+    # discover all|any: like `look`, but first adds the undeclared nodes that respond to the layout. Such a node has the rank "-".
+    # Its shard is that of the declared nodes that have the same primary, or else "-".
+    discover() {
+      cp "$work/declared" "$work/layout"
+      look "$1" || return 1
+      awk 'FILENAME ~ /state$/ { answered[$2] = 1; next }
+        !($2 in answered) && $3 !~ /handshake|noaddr|fail(,|$)/ && !seen[$2]++ { print $1, $2 }
+      ' "$work/state" "$work/views" >"$work/reported"
+      while read -r reporter member_id; do add_member "$reporter" "$member_id"; done <"$work/reported"
+      [ -n "$(departing)" ] || return 0
+
+      look "$1" || return 1
+      awk '{ group = ($3 == "primary" ? $2 : $4) }
+        $7 != "-" { shard[group] = $6 }
+        $7 == "-" && (group in shard) { $6 = shard[group] }
+        { print }' "$work/state" >"$work/state.new"
+      mv "$work/state.new" "$work/state"
+      awk 'FNR == NR { shard[$1] = $6; next } $1 in shard { $5 = shard[$1] } { print }' "$work/state" "$work/layout" >"$work/layout.new"
+      mv "$work/layout.new" "$work/layout"
+    }
+
+    # add_member REPORTER ID: adds a node that REPORTER knows. CLUSTER NODES gives its address as IP:PORT@BUS,HOSTNAME.
+    add_member() {
+      on "$1" cluster nodes | awk -v id="$2" '$1 == id {
+        split($2, names, ",")
+        split(names[1], ports, "@")
+        match(ports[1], /:[0-9]+$/)
+        print (names[2] != "" ? names[2] : substr(ports[1], 1, RSTART - 1)), substr(ports[1], RSTART + 1), ports[2]
+      }' >"$work/address"
+      read -r host port bus <"$work/address" || return 0
+      if grep -Fq " $host $port " "$work/layout"; then return 0; fi
+      member=$(member_name "$host" "$port")
+      [ -z "$(field "$member" 1)" ] || return 0
+      say "$member $host $port $bus - - - - -" >>"$work/layout"
+      # Another node may have got this address since.
+      [ "$(on "$member" cluster myid 2>/dev/null)" = "$2" ] || drop_row "$work/layout" "$member"
+    }
+
+    # state_of NAME COLUMN: prints one value from the last `look`.
+    state_of() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/state"; }
+
+    # owner_of SHARD: prints the node that has the shard's slots, or that will get them.
+    owner_of() {
+      awk -v shard="$1" '$6 == shard && $5 != "-" { owner = $1 } $6 == shard && $7 == 0 { declared = $1 }
+        END { print (owner != "" ? owner : declared) }' "$work/state"
+    }
+
+    # has_open_slots: succeeds if a slot is on its way to another node. Redis shows such a slot in brackets.
+    has_open_slots() { awk '$5 ~ /\[/ { found = 1 } END { exit !found }' "$work/state"; }
+
+    # each_slot: reads lists such as 0-99,512, and prints one slot on each line.
+    each_slot() {
+      tr , '\n' | awk -F- '/^[0-9]/ { for (slot = $1 + 0; slot <= $NF + 0; slot++) print slot }'
+    }
+
 
     # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
     # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
@@ -1021,25 +1328,156 @@ data:
       done
     }
 
+    # manifest_value KEY: reads lines of a manifest, which has one for each shard, and prints one value of each.
+    manifest_value() { sed -n -e "s/.*\"$1\": \"\([^\"]*\)\".*/\1/p" -e "s/.*\"$1\": \([0-9][0-9]*\).*/\1/p"; }
+
+    # verify_entry SET LINE: refuses unless the file of a manifest's line is intact. Sets `file`.
+    verify_entry() {
+      file="$1/$(say "$2" | manifest_value file)"
+      [ -r "$file" ] || refuse "$file is missing; if it is encrypted, first decrypt it with the settings in backup.sh"
+      [ "$(sha256sum <"$file" | cut -d ' ' -f 1)" = "$(say "$2" | manifest_value sha256)" ] || refuse "$file does not match the manifest (sha256)"
+      snapshot "$file" || refuse "Redis could not load $file: $why"
+    }
+
+    # A temporary server filters the snapshots. It has no TCP port, and only this account can reach its socket.
+    helper_pid=
+    helper() (
+      unset REDISCLI_AUTH
+      exec redis-cli -e -s "$work/helper.sock" "$@"
+    )
+    helper_memory() { helper info memory </dev/null | tr -d '\r' | awk -F: '$1 == "used_memory" { print $2 }'; }
+    stop_helper() {
+      [ -n "$helper_pid" ] || return 0
+      kill -KILL "$helper_pid" 2>/dev/null || true
+      wait "$helper_pid" 2>/dev/null || true
+      helper_pid=
+    }
+
+    # start_helper FILE DIRECTORY: loads a snapshot. SAVE replaces the link, so the original stays as it is.
+    start_helper() {
+      ln -sf "$(realpath "$1")" "$2/part.rdb"
+      redis-server --port 0 --unixsocket "$work/helper.sock" --dir "$2" --dbfilename part.rdb --save '' \
+        --busy-reply-threshold 0 </dev/null >"$work/helper.log" 2>&1 &
+      helper_pid=$!
+      until helper dbsize </dev/null >/dev/null 2>&1; do
+        kill -0 "$helper_pid" 2>/dev/null || refuse "a temporary redis-server could not load $1: $(tail -n 3 "$work/helper.log")"
+        sleep 0.2
+      done
+    }
+
+    # spare_memory: prints the bytes that the host has available, or that the container's limit leaves. Unknown prints nothing.
+    spare_memory() {
+      {
+        awk '$1 == "MemAvailable:" { printf "%.0f\n", $2 * 1024 }' /proc/meminfo || true
+        awk 'FNR == NR { limit = $1; next } $1 == "anon" && limit != "max" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.stat || true
+        awk 'FNR == NR { limit = $1; next } $1 == "total_rss" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat || true
+      } 2>/dev/null | sort -n | head -n 1
+    }
+
+    # keep_slots: reads slot numbers, and deletes all other keys from the temporary server.
+    keep_slots() {
+      helper -x eval '
+        local wanted = {}
+        for slot in string.gmatch(ARGV[1], "%d+") do wanted[tonumber(slot)] = true end
+
+        -- The slot of a key is the CRC16 of its hash tag, or else of the whole key, modulo 16384.
+        local remainders = {}
+        for byte = 0, 255 do
+          local crc = byte * 256
+          for _ = 1, 8 do crc = bit.bxor(crc * 2, crc >= 0x8000 and 0x11021 or 0) end
+          remainders[byte] = crc
+        end
+        local function slot_of(key)
+          local tag = string.match(key, "^[^{]*{([^}]+)}") or key
+          local crc = 0
+          for at = 1, #tag do
+            crc = bit.bxor(crc % 256 * 256, remainders[bit.bxor(bit.rshift(crc, 8), string.byte(tag, at))])
+          end
+          return crc % 16384
+        end
+
+        local cursor = "0"
+        repeat
+          local page = redis.call("SCAN", cursor, "COUNT", 1000)
+          cursor = page[1]
+          for _, key in ipairs(page[2]) do
+            if not wanted[slot_of(key)] then redis.call("DEL", key) end
+          end
+        until cursor == "0"
+        return redis.call("DBSIZE")' 0
+    }
+
+    # extract_slots SET SLOTS DIRECTORY: writes DIRECTORY/extracted.rdb with all keys of the set that belong to SLOTS. It loads
+    # one shard at a time. Sets `extracted_memory` to an estimate of the bytes that these keys need in memory.
+    extract_slots() {
+      say "$2" | each_slot | sort -u >"$work/wanted"
+      grep '"slots":' "$1/manifest.json" >"$work/entries" || refuse "$1/manifest.json lists no shard"
+      manifest_value slots <"$work/entries" | each_slot | sort >"$work/saved"
+      [ -z "$(uniq -d "$work/saved")" ] || refuse "$1/manifest.json gives one slot to two shards"
+      [ -z "$(comm -23 "$work/wanted" "$work/saved")" ] || refuse "$1 lacks some of the slots $2"
+
+      extracted_memory=0
+      : >"$3/extracted.rdb"
+      while read -r entry; do
+        say "$entry" | manifest_value slots | each_slot | sort | comm -12 - "$work/wanted" >"$work/shared"
+        [ -s "$work/shared" ] || continue
+        : >"$work/checked"
+        verify_entry "$1" "$entry"
+        needed=$(sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | head -n 1)
+        spare=$(spare_memory)
+        if [ -n "$needed" ] && [ -n "$spare" ] && [ "$needed" -gt "$spare" ]; then
+          refuse "loading $file takes $((needed / 1048576)) MiB, and $((spare / 1048576)) MiB are free here." \
+            "On a machine with more memory, run: extract.sh SET $2 DIRECTORY. Then restore DIRECTORY."
+        fi
+        append_part "$file" "$3"
+      done <"$work/entries"
+      # The end marker, and a checksum of zero, which Redis reads as "none".
+      printf '\377\0\0\0\0\0\0\0\0' >>"$3/extracted.rdb"
+      snapshot "$3/extracted.rdb" || refuse "Redis could not load the extracted keys: $why"
+    }
+
+    # append_part FILE DIRECTORY: adds the keys of the shared slots. A snapshot is a list of records between nine bytes of header
+    # and nine bytes of trailer, so the records of several snapshots can follow each other.
+    append_part() {
+      start_helper "$1" "$2"
+      kept=$(keep_slots <"$work/shared") || refuse "cannot filter $1"
+      extracted_memory=$((extracted_memory + $(helper_memory)))
+      first_byte=1
+      if [ -s "$2/extracted.rdb" ]; then
+        first_byte=10
+        # Every shard has the same function libraries, and Redis refuses to load a library twice.
+        helper function flush </dev/null >/dev/null
+      fi
+      helper save </dev/null >/dev/null || refuse "cannot write to $2: $(tail -n 3 "$work/helper.log")"
+      stop_helper
+      head -c "$(($(wc -c <"$2/part.rdb") - 9))" "$2/part.rdb" | tail -c "+$first_byte" >>"$2/extracted.rdb"
+      rm "$2/part.rdb"
+      say "${1##*/}: $kept keys in $(($(wc -l <"$work/shared"))) slots"
+    }
+
     refuse() {
       printf '%s: refused: %s\n' "${0##*/}" "$*" >&2
       exit 3
     }
 
-    # --- 1. Check the snapshot
-    [ -n "$(field "$node" 1)" ] || refuse "$node is not a node of this cluster (roles.md)"
+    # --- 1. Find the node and its replicas
+    is_member() { discover any 2>/dev/null && [ -n "$(field "$node" 1)" ]; }
+    # A node that is no longer declared is found only once it has started again.
+    if [ "$mode" = --finish ] && [ -z "$(field "$node" 1)" ]; then (limit=30 && until_true '' is_member) 2>/dev/null || true; fi
+    is_member || refuse "$node is not a node of this cluster (roles.md)"
     shard=$(field "$node" 5)
     [ -r "$set_dir/manifest.json" ] || refuse "$set_dir has no manifest.json: the backup is incomplete"
-    # One line for each shard, as backup.sh writes it.
-    line=$(grep "^ *{\"shard\": $shard," "$set_dir/manifest.json") || refuse "the manifest has no shard $shard"
-    told() { printf '%s\n' "$line" | sed -n "s/.*\"$1\": \"\{0,1\}\([^\",}]*\).*/\1/p"; }
-    file="$set_dir/$(told file)"
-    [ -r "$file" ] || refuse "$file is missing; if it is encrypted, first decrypt it with the settings in backup.sh"
-    [ "$(sha256sum "$file" | cut -d ' ' -f 1)" = "$(told sha256)" ] || refuse "$file does not match the manifest (sha256)"
-    # Check before stopping the node, because it cannot restart with a file that it cannot load.
-    snapshot "$file" || refuse "$node could not load $file: $why"
 
-    awk -v node="$node" -v shard="$shard" '$5 == shard && $1 != node { print $1 }' "$work/layout" >"$work/replicas"
+    # find_replicas: lists the nodes that follow this node, and those of its declared shard that do not respond.
+    find_replicas() {
+      awk -v node="$node" -v id="$(state_of "$node" 2)" -v shard="$shard" '
+        FILENAME ~ /state$/ { primary[$1] = $4; next }
+        $1 != node && ($1 in primary ? primary[$1] == id : $5 == shard) { print $1 }' "$work/state" "$work/layout" >"$work/replicas"
+    }
+    find_replicas
+    scratch=
     hold() {
       missed=0
       while read -r replica; do
@@ -1054,6 +1492,8 @@ data:
     release=no
     at_exit() {
       if [ "$release" = yes ]; then hold no || true; fi
+      stop_helper
+      [ -z "$scratch" ] || rm -rf "$scratch"
       rm -rf "$work"
     }
     trap at_exit EXIT
@@ -1067,6 +1507,10 @@ data:
       say "failover is blocked until this succeeds; if it fails, run restore.sh --finish $node $set_dir"
       until_true "$node has not restarted with the snapshot" loaded
       [ "$(info "$node" replication role)" = master ] || fail "$node came back as a replica: another node has taken over; its old files are beside its data"
+      # With --finish, the node may not have responded before. The subshell keeps `shard`.
+      (look any) 2>/dev/null
+      [ -n "$(state_of "$node" 2)" ] || fail "$node stopped answering"
+      find_replicas
       say "shard $shard: $(on "$node" dbsize) keys"
       until_true 'the replicas have not copied the snapshot' copied
       release=yes
@@ -1097,8 +1541,9 @@ data:
     # --- 2. Check the target node
     role=$(info "$node" replication role) || refuse "$node does not answer"
     [ "$role" = master ] || refuse "$node is a replica now; restore into the primary of its shard, or run failback.sh first"
-    slots=$(on "$node" cluster nodes | awk '$3 ~ /myself/ { for (i = 9; i <= NF; i++) printf "%s%s", (i == 9 ? "" : ","), $i }')
-    [ "$slots" = "$(told slots)" ] || refuse "$node holds the slots $slots, the snapshot those of $(told slots): run bootstrap.sh first"
+    slots=$(state_of "$node" 5)
+    [ "${slots:--}" != - ] || refuse "$node has no slots: run bootstrap.sh first. A new shard that waits for its slots needs no restore."
+    if has_open_slots; then refuse 'slots are moving; finish that with reshard.sh (on Kubernetes, roll.sh)'; fi
     keys=$(on "$node" dbsize)
     [ "$keys" = 0 ] || [ "$mode" = --over ] || refuse "$node holds $keys keys; use --over to replace them"
     data=$(on "$node" config get dir | sed -n 2p)
@@ -1108,7 +1553,22 @@ data:
     while read -r replica; do
       on "$replica" ping >/dev/null 2>&1 || refuse "$replica does not answer: it could take over, empty, when it comes back"
     done <"$work/replicas"
-    say "shard $shard: $(told bytes) bytes of $(told node), into $node ($data)"
+
+    # Check the snapshot before stopping the node, because it cannot restart with a file that it cannot load.
+    if entry=$(grep -F "\"slots\": \"$slots\"" "$set_dir/manifest.json"); then
+      verify_entry "$set_dir" "$entry"
+      extracted_memory=$(say "$entry" | manifest_value memory)
+    else
+      say "the set has other shards than the cluster; collecting the keys of the slots $slots"
+      scratch=$(TMPDIR=$data mktemp -d)
+      extract_slots "$set_dir" "$slots" "$scratch"
+      file=$scratch/extracted.rdb
+    fi
+    memory=$(info "$node" memory maxmemory)
+    if [ "$memory" != 0 ] && [ "${extracted_memory:-0}" -gt "$memory" ]; then
+      refuse "these keys need about $((extracted_memory / 1048576 + 1)) MiB, and $node has $((memory / 1048576)) MiB. Raise \`memory\` or \`shards\` first."
+    fi
+    say "shard $shard: $(($(wc -c <"$file"))) bytes, into $node ($data)"
     would 'block failover' "move the files in $data aside, with their $keys keys, and install the snapshot" "stop $node, so that it starts with the snapshot"
     [ "$mode" != --check ] || exit 0
 
@@ -1128,6 +1588,8 @@ data:
     [ "$(id -u)" != 0 ] || chown -R --reference="$data" "$data/appendonlydir.new"
     [ ! -d "$data/appendonlydir" ] || mv "$data/appendonlydir" "$data/appendonlydir.$stamp"
     mv "$data/appendonlydir.new" "$data/appendonlydir"
+    # In a container, this script ends with the node and cannot clean up later.
+    [ -z "$scratch" ] || rm -rf "$scratch"
     sync
     release=no
     on "$node" shutdown nosave >"$work/said" 2>&1 || true
@@ -1284,14 +1746,97 @@ data:
 
     # table: prints the current roles next to the declared ones.
     table() {
-      printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
-      while read -r name host port _ shard rank first last zone; do
-        declared=replica
-        if [ "$rank" = 0 ]; then declared=primary; fi
+      printf '%-6s %-24s %-14s %-9s %-9s %s\n' shard node zone declared now 'address and slots'
+      while read -r name host port _ shard rank _ _ zone; do
+        case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
         now=$(awk -v name="$name" '$1 == name { print $3 }' "$work/state")
-        printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' "$shard" "$first-$last" "$name" "$zone" "$declared" "$now" "$host:$port"
+        held=$(awk -v name="$name" '$1 == name && $5 != "-" { print " " $5 }' "$work/state")
+        printf '%-6s %-24s %-14s %-9s %-9s %s\n' "$shard" "$name" "$zone" "$declared" "$now" "$host:$port$held"
       done <"$work/layout"
     }
+
+    # The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+    cp "$work/layout" "$work/declared"
+
+    # member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+    member_name() {
+      case $1 in
+      *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+      *) say "$1:$2" ;;
+      esac
+    }
+
+    # departing: prints the undeclared nodes that `discover` has found.
+    departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+    # await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+    await_network() {
+      [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+      network_deadline=$(($(date +%s) + 20))
+      until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+    }
+
+    # drop_row FILE NAME
+    drop_row() {
+      awk -v name="$2" '$1 != name' "$1" >"$1.new"
+      mv "$1.new" "$1"
+    }
+
+    # discover all|any: like `look`, but first adds the undeclared nodes that respond to the layout. Such a node has the rank "-".
+    # Its shard is that of the declared nodes that have the same primary, or else "-".
+    discover() {
+      cp "$work/declared" "$work/layout"
+      look "$1" || return 1
+      awk 'FILENAME ~ /state$/ { answered[$2] = 1; next }
+        !($2 in answered) && $3 !~ /handshake|noaddr|fail(,|$)/ && !seen[$2]++ { print $1, $2 }
+      ' "$work/state" "$work/views" >"$work/reported"
+      while read -r reporter member_id; do add_member "$reporter" "$member_id"; done <"$work/reported"
+      [ -n "$(departing)" ] || return 0
+
+      look "$1" || return 1
+      awk '{ group = ($3 == "primary" ? $2 : $4) }
+        $7 != "-" { shard[group] = $6 }
+        $7 == "-" && (group in shard) { $6 = shard[group] }
+        { print }' "$work/state" >"$work/state.new"
+      mv "$work/state.new" "$work/state"
+      awk 'FNR == NR { shard[$1] = $6; next } $1 in shard { $5 = shard[$1] } { print }' "$work/state" "$work/layout" >"$work/layout.new"
+      mv "$work/layout.new" "$work/layout"
+    }
+
+    # add_member REPORTER ID: adds a node that REPORTER knows. CLUSTER NODES gives its address as IP:PORT@BUS,HOSTNAME.
+    add_member() {
+      on "$1" cluster nodes | awk -v id="$2" '$1 == id {
+        split($2, names, ",")
+        split(names[1], ports, "@")
+        match(ports[1], /:[0-9]+$/)
+        print (names[2] != "" ? names[2] : substr(ports[1], 1, RSTART - 1)), substr(ports[1], RSTART + 1), ports[2]
+      }' >"$work/address"
+      read -r host port bus <"$work/address" || return 0
+      if grep -Fq " $host $port " "$work/layout"; then return 0; fi
+      member=$(member_name "$host" "$port")
+      [ -z "$(field "$member" 1)" ] || return 0
+      say "$member $host $port $bus - - - - -" >>"$work/layout"
+      # Another node may have got this address since.
+      [ "$(on "$member" cluster myid 2>/dev/null)" = "$2" ] || drop_row "$work/layout" "$member"
+    }
+
+    # state_of NAME COLUMN: prints one value from the last `look`.
+    state_of() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/state"; }
+
+    # owner_of SHARD: prints the node that has the shard's slots, or that will get them.
+    owner_of() {
+      awk -v shard="$1" '$6 == shard && $5 != "-" { owner = $1 } $6 == shard && $7 == 0 { declared = $1 }
+        END { print (owner != "" ? owner : declared) }' "$work/state"
+    }
+
+    # has_open_slots: succeeds if a slot is on its way to another node. Redis shows such a slot in brackets.
+    has_open_slots() { awk '$5 ~ /\[/ { found = 1 } END { exit !found }' "$work/state"; }
+
+    # each_slot: reads lists such as 0-99,512, and prints one slot on each line.
+    each_slot() {
+      tr , '\n' | awk -F- '/^[0-9]/ { for (slot = $1 + 0; slot <= $NF + 0; slot++) print slot }'
+    }
+
 
     # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
     # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
@@ -1317,27 +1862,49 @@ data:
     taken=$(date -u +%Y%m%dT%H%M%SZ)
     set_dir="$work/$taken"
     mkdir "$set_dir"
+    await_network
 
     # --- 1. Find the current owner of each shard
-    # Skip nodes that are down. The check below makes sure that all slots are covered.
-    look any
-    awk '{ print $5 }' "$work/layout" | sort -nu >"$work/shards"
+    # Skip nodes that are down, and include those that are no longer declared. Each slot must have exactly one owner.
+    discover any
+    if has_open_slots; then
+      fail 'slots are moving: no backup. Repeat it afterwards. If the move was interrupted, run reshard.sh (on Kubernetes, roll.sh)'
+    fi
+    covered=$(cut -d ' ' -f 5 "$work/state" | each_slot | sort | uniq -u | wc -l)
+    [ "$covered" -eq 16384 ] || fail "only $((covered)) of 16384 slots have exactly one owner that responds; run bootstrap.sh --plan"
+
+    # Owners: shard name id slots. A shard that is not declared gets the next free number.
+    awk -v free="$(awk '$6 == 0' "$work/declared" | wc -l)" '
+      $5 != "-" { print ($6 == "-" || taken[$6]++ ? free++ : $6), $1, $2, $5 }' "$work/state" | sort -n >"$work/owners"
+
+    # claims: prints the epoch and the slots of each owner. A slot that moves away and back raises an epoch.
+    claims() {
+      while read -r _ owner _; do
+        on "$owner" cluster nodes | awk '$3 ~ /myself/ { printf "%s ", $7; for (i = 9; i <= NF; i++) printf "%s%s", $i, (i < NF ? "," : ""); print "" }'
+      done <"$work/owners"
+    }
+    claims_before=$(claims)
+    [ "$(say "$claims_before" | cut -d ' ' -f 2)" = "$(cut -d ' ' -f 4 "$work/owners")" ] || fail 'slots are moving: no backup'
+
+    # has_reached REPLICA OFFSET: a replica that lags may lack the keys of a slot that has just arrived.
+    has_reached() {
+      [ "$(info "$1" replication master_link_status)" = up ] || return 1
+      for _ in 1 2 3; do
+        if [ "$(info "$1" replication slave_repl_offset)" -ge "$2" ]; then return 0; fi
+        sleep 1
+      done
+      return 1
+    }
     : >"$work/sources"
-    while read -r shard; do
-      owner=$(awk -v shard="$shard" '$6 == shard && $5 != "-" { print $1 }' "$work/state")
-      [ "$(say "$owner" | wc -w)" -eq 1 ] || fail "shard $shard has no owner; run bootstrap.sh --plan"
-      slots=$(awk -v name="$owner" '$1 == name { print $5 }' "$work/state")
+    while read -r shard owner id slots; do
       source=$owner
-      awk -v shard="$shard" -v owner="$owner" '$6 == shard && $1 != owner { print $1 }' "$work/state" >"$work/replicas"
+      offset=$(info "$owner" replication master_repl_offset)
+      awk -v id="$id" '$4 == id { print $1 }' "$work/state" >"$work/replicas"
       while read -r replica; do
-        if [ "$(info "$replica" replication master_link_status)" = up ] && [ "$(info "$replica" replication master_sync_in_progress)" = 0 ]; then
-          source=$replica
-        fi
+        if has_reached "$replica" "$offset"; then source=$replica; fi
       done <"$work/replicas"
       printf '%s %s %s\n' "$shard" "$source" "$slots" >>"$work/sources"
-    done <"$work/shards"
-    covered=$(awk '{ n = split($3, range, ","); for (i = 1; i <= n; i++) { split(range[i], end, "-"); sum += (end[2] == "" ? 1 : end[2] - end[1] + 1) } } END { print sum + 0 }' "$work/sources")
-    [ "$covered" -eq 16384 ] || fail "only $covered of 16384 slots are held"
+    done <"$work/owners"
 
     # require_version MINIMUM COMMAND...: fails if the program is missing, or the command prints a version below MINIMUM.
     # A wrapper that prints no version passes, because a doubt must stop no backup and no restore.
@@ -1379,6 +1946,8 @@ data:
       pids="$pids $!"
     done <"$work/sources"
     for pid in $pids; do wait "$pid" || fail "a shard could not be read: no backup"; done
+    # A key that moved between two snapshots may be in neither.
+    [ "$(claims)" = "$claims_before" ] || fail 'slots moved, or a shard failed over, during the snapshots: no backup'
 
     {
       printf '{"cluster": "%s", "region": "%s", "taken": "%s", "shards": [' sessions east "$taken"
@@ -1658,6 +2227,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
+    hagen.dev/rendered-digest: '55c6786ad1'
 data:
   redis.conf: |
     # redis-sessions-0, primary of shard 0 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -1782,6 +2352,8 @@ metadata:
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
+    hagen.dev/rendered-digest: '55c6786ad1'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -2008,6 +2580,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
+    hagen.dev/rendered-digest: c36df7b534
 data:
   redis.conf: |
     # redis-sessions-1, primary of shard 1 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -2132,6 +2705,8 @@ metadata:
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
+    hagen.dev/rendered-digest: c36df7b534
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -2358,6 +2933,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
+    hagen.dev/rendered-digest: c8e97cb275
 data:
   redis.conf: |
     # redis-sessions-2, primary of shard 2 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -2482,6 +3058,8 @@ metadata:
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
+    hagen.dev/rendered-digest: c8e97cb275
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -2708,6 +3286,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
+    hagen.dev/rendered-digest: '98882b3118'
 data:
   redis.conf: |
     # redis-sessions-3, replica of shard 0 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -2832,6 +3411,8 @@ metadata:
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
+    hagen.dev/rendered-digest: '98882b3118'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3058,6 +3639,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
+    hagen.dev/rendered-digest: '685f1760f8'
 data:
   redis.conf: |
     # redis-sessions-4, replica of shard 1 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -3182,6 +3764,8 @@ metadata:
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
+    hagen.dev/rendered-digest: '685f1760f8'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3408,6 +3992,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
+    hagen.dev/rendered-digest: '9e54e917b4'
 data:
   redis.conf: |
     # redis-sessions-5, replica of shard 2 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -3532,6 +4117,8 @@ metadata:
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
+    hagen.dev/rendered-digest: '9e54e917b4'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3739,13 +4326,13 @@ spec:
           requests:
             storage: '20Gi'
 ---
-# Forms the declared layout once all nodes respond, and rejoins a node that lost its volume. It skips what is as declared and
-# refuses a different layout, so it is safe to run again. A Job is immutable, so its name is derived from its content; applying an
+# Forms the declared layout once all nodes respond, and adds nodes that are new or lost their volume. It moves no slot and
+# removes no node, so it is safe to run again. A Job is immutable, so its name is derived from its content; applying an
 # unchanged Job does nothing.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-sessions-bootstrap-74b19979e5
+  name: redis-sessions-bootstrap-50bd40bf73
   namespace: store
   labels:
     app.kubernetes.io/component: job

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Forms the Redis Cluster sessions in home exactly as declared (roles.md), and repairs it: a node that came back empty
-# rejoins as a replica of its shard.
+# rejoins as a replica of its shard. A new shard joins without slots, and undeclared nodes stay: reshard.sh finishes such a change.
 #
 #   bootstrap.sh          applies the changes and prints each command
 #   bootstrap.sh --plan   only prints the commands; --dry-run does the same
@@ -153,14 +153,97 @@ look() {
 
 # table: prints the current roles next to the declared ones.
 table() {
-  printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
-  while read -r name host port _ shard rank first last zone; do
-    declared=replica
-    if [ "$rank" = 0 ]; then declared=primary; fi
+  printf '%-6s %-24s %-14s %-9s %-9s %s\n' shard node zone declared now 'address and slots'
+  while read -r name host port _ shard rank _ _ zone; do
+    case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
     now=$(awk -v name="$name" '$1 == name { print $3 }' "$work/state")
-    printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' "$shard" "$first-$last" "$name" "$zone" "$declared" "$now" "$host:$port"
+    held=$(awk -v name="$name" '$1 == name && $5 != "-" { print " " $5 }' "$work/state")
+    printf '%-6s %-24s %-14s %-9s %-9s %s\n' "$shard" "$name" "$zone" "$declared" "$now" "$host:$port$held"
   done <"$work/layout"
 }
+
+# The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+cp "$work/layout" "$work/declared"
+
+# member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+member_name() {
+  case $1 in
+  *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+  *) say "$1:$2" ;;
+  esac
+}
+
+# departing: prints the undeclared nodes that `discover` has found.
+departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+# await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+await_network() {
+  [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+  network_deadline=$(($(date +%s) + 20))
+  until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+}
+
+# drop_row FILE NAME
+drop_row() {
+  awk -v name="$2" '$1 != name' "$1" >"$1.new"
+  mv "$1.new" "$1"
+}
+
+# discover all|any: like `look`, but first adds the undeclared nodes that respond to the layout. Such a node has the rank "-".
+# Its shard is that of the declared nodes that have the same primary, or else "-".
+discover() {
+  cp "$work/declared" "$work/layout"
+  look "$1" || return 1
+  awk 'FILENAME ~ /state$/ { answered[$2] = 1; next }
+    !($2 in answered) && $3 !~ /handshake|noaddr|fail(,|$)/ && !seen[$2]++ { print $1, $2 }
+  ' "$work/state" "$work/views" >"$work/reported"
+  while read -r reporter member_id; do add_member "$reporter" "$member_id"; done <"$work/reported"
+  [ -n "$(departing)" ] || return 0
+
+  look "$1" || return 1
+  awk '{ group = ($3 == "primary" ? $2 : $4) }
+    $7 != "-" { shard[group] = $6 }
+    $7 == "-" && (group in shard) { $6 = shard[group] }
+    { print }' "$work/state" >"$work/state.new"
+  mv "$work/state.new" "$work/state"
+  awk 'FNR == NR { shard[$1] = $6; next } $1 in shard { $5 = shard[$1] } { print }' "$work/state" "$work/layout" >"$work/layout.new"
+  mv "$work/layout.new" "$work/layout"
+}
+
+# add_member REPORTER ID: adds a node that REPORTER knows. CLUSTER NODES gives its address as IP:PORT@BUS,HOSTNAME.
+add_member() {
+  on "$1" cluster nodes | awk -v id="$2" '$1 == id {
+    split($2, names, ",")
+    split(names[1], ports, "@")
+    match(ports[1], /:[0-9]+$/)
+    print (names[2] != "" ? names[2] : substr(ports[1], 1, RSTART - 1)), substr(ports[1], RSTART + 1), ports[2]
+  }' >"$work/address"
+  read -r host port bus <"$work/address" || return 0
+  if grep -Fq " $host $port " "$work/layout"; then return 0; fi
+  member=$(member_name "$host" "$port")
+  [ -z "$(field "$member" 1)" ] || return 0
+  say "$member $host $port $bus - - - - -" >>"$work/layout"
+  # Another node may have got this address since.
+  [ "$(on "$member" cluster myid 2>/dev/null)" = "$2" ] || drop_row "$work/layout" "$member"
+}
+
+# state_of NAME COLUMN: prints one value from the last `look`.
+state_of() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/state"; }
+
+# owner_of SHARD: prints the node that has the shard's slots, or that will get them.
+owner_of() {
+  awk -v shard="$1" '$6 == shard && $5 != "-" { owner = $1 } $6 == shard && $7 == 0 { declared = $1 }
+    END { print (owner != "" ? owner : declared) }' "$work/state"
+}
+
+# has_open_slots: succeeds if a slot is on its way to another node. Redis shows such a slot in brackets.
+has_open_slots() { awk '$5 ~ /\[/ { found = 1 } END { exit !found }' "$work/state"; }
+
+# each_slot: reads lists such as 0-99,512, and prints one slot on each line.
+each_slot() {
+  tr , '\n' | awk -F- '/^[0-9]/ { for (slot = $1 + 0; slot <= $NF + 0; slot++) print slot }'
+}
+
 
 refused=no
 refuse() {
@@ -182,11 +265,10 @@ answers() { [ "$(on "$1" ping)" = PONG ] || { echo "$1 at $(field "$1" 2):$(fiel
 while read -r name rest; do
   until_true "$name does not answer" answers "$name"
 done <"$work/layout"
-look all || fail "a node stopped answering"
+discover all || fail "a node stopped answering"
 
 # --- 2. Check that the running cluster fits the declared layout, before changing anything
-# A shard can be replaced only if its nodes are running, empty and alone, and every node sees the holder of exactly its slots as
-# failed. If a copy still exists, recover it with a failover instead.
+# A shard can be replaced only if its nodes are running, empty and alone. If a copy still exists, recover it with a failover instead.
 : >"$work/lost"
 for shard in $replace; do
   awk -v shard="$shard" '$6 == shard' "$work/state" >"$work/members"
@@ -196,54 +278,69 @@ for shard in $replace; do
       refuse "shard $shard is not lost: $name $(if [ "$slots" != - ]; then echo "holds the slots $slots"; else echo "follows $primary"; fi)"
     fi
   done <"$work/members"
-  # Also forget failed nodes without slots: these are the old replicas.
-  awk -v slots="$(awk 'NR == 1 { print $NF }' "$work/members")" '
-    FNR == NR { declared[$2] = 1; next }
-    !($2 in declared) {
-      seen[$2] = 1
-      if ($3 !~ /fail|noaddr/ || $5 != "-" && $5 != slots) keep[$2] = 1
-    }
-    END { for (id in seen) if (!(id in keep)) print id }' "$work/state" "$work/views" >>"$work/lost"
 done
-# An undeclared node that holds slots or is alive means a different layout.
+# Nodes that are remembered but do not respond: id, whether every node sees it as failed and none follows it, and its slots.
 awk '
-  FNR == NR { declared[$2] = 1; next }
-  !($2 in declared) && $3 !~ /handshake/ {
-    if ($5 != "-") print "slots", $2, $5; else if ($3 ~ /fail|noaddr/) print "gone", $2, "-"; else print "alive", $2, $1
-  }' "$work/state" "$work/views" | sort -u >"$work/strangers"
-while read -r kind id what; do
+  FNR == NR { answers[$2] = 1; needed[$4] = 1; next }
+  !($2 in answers) && $3 !~ /handshake/ {
+    if (!($2 in slots) || $5 != "-") slots[$2] = $5
+    if ($3 !~ /fail|noaddr/) needed[$2] = 1
+  }
+  END { for (id in slots) print id, (id in needed ? "no" : "yes"), slots[id] }' "$work/state" "$work/views" | sort >"$work/strangers"
+# Abandon no more shards than were named. Failed nodes without slots are their old replicas.
+replaced=$(say "$replace" | tr ' ' '\n' | sort -u | wc -w)
+if [ -n "$replace" ] && [ "$(awk '$3 != "-"' "$work/strangers" | wc -l)" -le "$replaced" ]; then
+  awk '$2 == "yes" { print $1 }' "$work/strangers" >"$work/lost"
+fi
+while read -r id _ slots; do
   if grep -qx "$id" "$work/lost"; then continue; fi
-  case $kind in
-  slots) refuse "slots $what belong to node $id, which is not declared" ;;
-  alive) refuse "node $id, which $what knows, is not declared" ;;
-  gone) say "note: node $id is gone but still remembered; CLUSTER FORGET $id on every node removes it" ;;
-  esac
+  if [ "$slots" = - ]; then
+    say "note: node $id is gone but still remembered; reshard.sh (on Kubernetes, roll.sh) removes it"
+  else
+    refuse "slots $slots belong to node $id, which is not declared and does not respond"
+  fi
 done <"$work/strangers"
 
-# Each shard must have at most one owner, with exactly the declared slots; the others follow it or are empty.
+# Only slots that no node has are assigned here, so new nodes never form a second cluster.
+awk 'FNR == NR { answers[$2] = 1; next } ($2 in answers) && !seen[$5]++ { print $5 }' "$work/state" "$work/views" | each_slot |
+  awk '{ held[$1] = 1 } END { for (slot = 0; slot < 16384; slot++) if (!(slot in held)) print slot }' >"$work/free"
+resharded=$(awk '$5 != "-" && $5 != $8 { found = 1 } END { print (found ? "yes" : "no") }' "$work/state")
+if [ "$resharded" = yes ]; then
+  if [ -s "$work/free" ] && [ -z "$replace" ]; then refuse "$(($(wc -l <"$work/free"))) slots belong to no node that responds"; fi
+  # If two clusters met, one of them would lose its slots and their keys.
+  apart=$(awk 'FNR == NR { if ($5 != "-") owner[$2] = $1; next }
+    { knows[$1, $2] = 1 }
+    END { for (a in owner) for (b in owner) if (!((owner[a], b) in knows)) { print owner[a] " and " owner[b]; exit } }
+  ' "$work/state" "$work/views")
+  if [ -n "$apart" ] && [ -n "$(cut -d ' ' -f 5 "$work/state" | each_slot | sort | uniq -d)" ]; then
+    refuse "$apart belong to different clusters"
+  fi
+fi
+
+# Each shard must have at most one owner; the others follow it or are empty.
 : >"$work/owners"
 : >"$work/joins"
-awk '{ print $5 + 0 }' "$work/layout" | sort -nu >"$work/shards"
+awk '{ print $5 + 0 }' "$work/declared" | sort -nu >"$work/shards"
 while read -r shard; do
   awk -v shard="$shard" '$6 == shard' "$work/state" >"$work/members"
   owner=
   owner_id=
   while read -r name id role primary slots rest; do
     [ "$slots" != - ] || continue
-    own=${rest##* }
-    if [ "$slots" != "$own" ]; then refuse "$name holds the slots $slots; declared for shard $shard: $own"; fi
     if [ -n "$owner" ]; then refuse "shard $shard has two owners: $owner and $name"; fi
     owner=$name
     owner_id=$id
   done <"$work/members"
+  # The declared primary of a new shard may have replicas before it has slots.
+  if [ -z "$owner" ]; then owner_id=$(awk '$7 == 0 && $3 == "primary" { print $2 }' "$work/members"); fi
   while read -r name id role primary slots rest; do
     [ "$slots" = - ] || continue
     if [ "$role" = replica ]; then
       of=$(awk -v id="$primary" '$2 == id { print $6 }' "$work/state")
-      if [ -z "$owner" ]; then
-        refuse "$name follows $primary, but nobody holds the slots of shard $shard"
-      elif [ -n "$of" ] && [ "$of" != "$shard" ]; then
+      if [ -n "$of" ] && [ "$of" != "$shard" ]; then
         refuse "$name follows a node of shard $of; declared: shard $shard"
+      elif [ -z "$owner" ] && [ "$primary" != "$owner_id" ]; then
+        refuse "$name follows $primary, but nobody holds the slots of shard $shard"
       fi
       [ "$primary" = "$owner_id" ] || printf '%s %s\n' "$name" "$shard" >>"$work/joins"
     else
@@ -255,7 +352,7 @@ while read -r shard; do
   printf '%s %s\n' "$shard" "${owner:--}" >>"$work/owners"
 done <"$work/shards"
 if [ "$refused" = yes ]; then
-  echo "Nothing was changed: the running cluster does not match the declared layout. To move slots or nodes, use redis-cli --cluster reshard, or change the blueprint. For a shard that lost every copy, see README.md." >&2
+  echo "Nothing was changed: the running cluster does not match the declared layout. Start any node that is down. If nodes are in other shards, list the running shards under \`layout\` in the blueprint. For a shard that lost every copy, see README.md." >&2
   table >&2
   exit 3
 fi
@@ -277,15 +374,35 @@ if [ -n "$replace" ]; then
     if [ "$epoch" -gt "$highest" ]; then highest=$epoch; fi
   done <"$work/layout"
 fi
+# free_ranges SHARD: prints the first and last slot of each range that a shard without slots gets now.
+free_ranges() {
+  if [ "$resharded" = no ]; then
+    awk -v shard="$1" '$5 == shard && $6 == 0 { print $7, $8 }' "$work/layout"
+    return
+  fi
+  # The replaced shards share the free slots. restore.sh finds the keys of any slots in a backup.
+  position=$(say "$replace" | tr ' ' '\n' | sort -u | awk -v shard="$1" 'NF { count++ } NF && $1 == shard { print count }')
+  awk -v position="${position:-0}" -v parts="$replaced" -v total="$(wc -l <"$work/free")" '
+    int((NR - 1) * parts / total) + 1 == position { mine[$1] = 1 }
+    END {
+      for (slot = 0; slot < 16384; slot++) {
+        if ((slot in mine) && !((slot - 1) in mine)) print slot
+        if ((slot in mine) && !((slot + 1) in mine)) print slot
+      }
+    }' "$work/free"
+}
 while read -r shard owner; do
   [ "$owner" = - ] || continue
+  ranges=$(free_ranges "$shard")
+  [ -n "$ranges" ] || continue
   primary=$(awk -v shard="$shard" '$5 == shard && $6 == 0 { print $1 }' "$work/layout")
   known=$(awk -v name="$primary" '$1 == name' "$work/views" | wc -l)
   if [ "$((known))" -eq 1 ] && [ "$(info "$primary" cluster cluster_my_epoch)" = 0 ]; then
     # Start with distinct epochs, to avoid conflicts later.
     change "$primary" cluster set-config-epoch $((highest + shard + 1))
   fi
-  change "$primary" cluster addslotsrange "$(field "$primary" 7)" "$(field "$primary" 8)"
+  # shellcheck disable=SC2086  # one argument for each number
+  change "$primary" cluster addslotsrange $ranges
 done <"$work/owners"
 
 # --- 4. Introduce the nodes to each other
@@ -328,6 +445,14 @@ while read -r name shard; do
   change "$name" cluster replicate "$owner_id"
 done <"$work/joins"
 
+# is_unfinished: succeeds if the cluster has undeclared nodes, an open slot, or a shard that waits for slots.
+is_unfinished() { [ -n "$(departing)" ] || has_open_slots || { [ ! -s "$work/free" ] && grep -q ' -$' "$work/owners"; }; }
+summary='all is as declared'
+if is_unfinished; then
+  summary='every declared node has joined'
+  say 'unfinished: slots must move, or nodes must leave; run reshard.sh (on Kubernetes, roll.sh)'
+fi
+
 if [ "$plan" = yes ]; then
   if [ "$changes" = 0 ]; then say "nothing to do"; else say "plan: $changes commands; nothing was changed"; fi
   exit 0
@@ -341,22 +466,28 @@ works() {
     if [ "$(info "$name" replication role)" = slave ]; then
       [ "$(info "$name" replication master_link_status)" = up ] || { echo "$name: no link to its primary" >&2; return 1; }
     fi
-  done <"$work/layout"
+  done <"$work/declared"
 }
 until_true "the cluster does not work yet" works
 as_declared() {
-  look all || return 1
+  discover all || return 1
   # Every node must see each member of a shard follow the shard's owner.
   awk '
-    FNR == NR { shard[$2] = $6; name[$2] = $1; if ($5 != "-") owner[$6] = $2; next }
+    FNR == NR {
+      if ($6 != "-") shard[$2] = $6
+      name[$2] = $1
+      has_slots[$2] = ($5 ~ /^[0-9]/)
+      if ($5 != "-" || $7 == 0 && !($6 in owner)) owner[$6] = $2
+      next
+    }
     ($2 in shard) && $2 != owner[shard[$2]] && $4 != owner[shard[$2]] {
       print $1 ": " name[$2] " does not follow the owner of its shard"; exit 1 }
-    ($2 in shard) && $2 == owner[shard[$2]] && $5 == "-" { print $1 ": " name[$2] " has no slots yet"; exit 1 }
+    has_slots[$2] && $5 == "-" { print $1 ": " name[$2] " has no slots yet"; exit 1 }
   ' "$work/state" "$work/views" >&2
 }
 until_true "the layout is not the declared one" as_declared
 table
-if [ "$changes" = 0 ]; then say "nothing to do: all is as declared"; else say "done: $changes commands"; fi
-if awk '($7 == 0) != ($3 == "primary") { found = 1 } END { exit !found }' "$work/state"; then
+if [ "$changes" = 0 ]; then say "nothing to do: $summary"; else say "done: $changes commands"; fi
+if awk '$7 != "-" && ($7 == 0) != ($3 == "primary") { found = 1 } END { exit !found }' "$work/state"; then
   say "note: some roles differ since a failover; failback.sh restores the declared ones"
 fi

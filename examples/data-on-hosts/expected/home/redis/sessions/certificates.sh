@@ -141,12 +141,12 @@ look() {
 
 # table: prints the current roles next to the declared ones.
 table() {
-  printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
-  while read -r name host port _ shard rank first last zone; do
-    declared=replica
-    if [ "$rank" = 0 ]; then declared=primary; fi
+  printf '%-6s %-24s %-14s %-9s %-9s %s\n' shard node zone declared now 'address and slots'
+  while read -r name host port _ shard rank _ _ zone; do
+    case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
     now=$(awk -v name="$name" '$1 == name { print $3 }' "$work/state")
-    printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' "$shard" "$first-$last" "$name" "$zone" "$declared" "$now" "$host:$port"
+    held=$(awk -v name="$name" '$1 == name && $5 != "-" { print " " $5 }' "$work/state")
+    printf '%-6s %-24s %-14s %-9s %-9s %s\n' "$shard" "$name" "$zone" "$declared" "$now" "$host:$port$held"
   done <"$work/layout"
 }
 

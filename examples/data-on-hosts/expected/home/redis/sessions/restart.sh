@@ -148,14 +148,97 @@ look() {
 
 # table: prints the current roles next to the declared ones.
 table() {
-  printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
-  while read -r name host port _ shard rank first last zone; do
-    declared=replica
-    if [ "$rank" = 0 ]; then declared=primary; fi
+  printf '%-6s %-24s %-14s %-9s %-9s %s\n' shard node zone declared now 'address and slots'
+  while read -r name host port _ shard rank _ _ zone; do
+    case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
     now=$(awk -v name="$name" '$1 == name { print $3 }' "$work/state")
-    printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' "$shard" "$first-$last" "$name" "$zone" "$declared" "$now" "$host:$port"
+    held=$(awk -v name="$name" '$1 == name && $5 != "-" { print " " $5 }' "$work/state")
+    printf '%-6s %-24s %-14s %-9s %-9s %s\n' "$shard" "$name" "$zone" "$declared" "$now" "$host:$port$held"
   done <"$work/layout"
 }
+
+# The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+cp "$work/layout" "$work/declared"
+
+# member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+member_name() {
+  case $1 in
+  *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+  *) say "$1:$2" ;;
+  esac
+}
+
+# departing: prints the undeclared nodes that `discover` has found.
+departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+# await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+await_network() {
+  [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+  network_deadline=$(($(date +%s) + 20))
+  until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+}
+
+# drop_row FILE NAME
+drop_row() {
+  awk -v name="$2" '$1 != name' "$1" >"$1.new"
+  mv "$1.new" "$1"
+}
+
+# discover all|any: like `look`, but first adds the undeclared nodes that respond to the layout. Such a node has the rank "-".
+# Its shard is that of the declared nodes that have the same primary, or else "-".
+discover() {
+  cp "$work/declared" "$work/layout"
+  look "$1" || return 1
+  awk 'FILENAME ~ /state$/ { answered[$2] = 1; next }
+    !($2 in answered) && $3 !~ /handshake|noaddr|fail(,|$)/ && !seen[$2]++ { print $1, $2 }
+  ' "$work/state" "$work/views" >"$work/reported"
+  while read -r reporter member_id; do add_member "$reporter" "$member_id"; done <"$work/reported"
+  [ -n "$(departing)" ] || return 0
+
+  look "$1" || return 1
+  awk '{ group = ($3 == "primary" ? $2 : $4) }
+    $7 != "-" { shard[group] = $6 }
+    $7 == "-" && (group in shard) { $6 = shard[group] }
+    { print }' "$work/state" >"$work/state.new"
+  mv "$work/state.new" "$work/state"
+  awk 'FNR == NR { shard[$1] = $6; next } $1 in shard { $5 = shard[$1] } { print }' "$work/state" "$work/layout" >"$work/layout.new"
+  mv "$work/layout.new" "$work/layout"
+}
+
+# add_member REPORTER ID: adds a node that REPORTER knows. CLUSTER NODES gives its address as IP:PORT@BUS,HOSTNAME.
+add_member() {
+  on "$1" cluster nodes | awk -v id="$2" '$1 == id {
+    split($2, names, ",")
+    split(names[1], ports, "@")
+    match(ports[1], /:[0-9]+$/)
+    print (names[2] != "" ? names[2] : substr(ports[1], 1, RSTART - 1)), substr(ports[1], RSTART + 1), ports[2]
+  }' >"$work/address"
+  read -r host port bus <"$work/address" || return 0
+  if grep -Fq " $host $port " "$work/layout"; then return 0; fi
+  member=$(member_name "$host" "$port")
+  [ -z "$(field "$member" 1)" ] || return 0
+  say "$member $host $port $bus - - - - -" >>"$work/layout"
+  # Another node may have got this address since.
+  [ "$(on "$member" cluster myid 2>/dev/null)" = "$2" ] || drop_row "$work/layout" "$member"
+}
+
+# state_of NAME COLUMN: prints one value from the last `look`.
+state_of() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/state"; }
+
+# owner_of SHARD: prints the node that has the shard's slots, or that will get them.
+owner_of() {
+  awk -v shard="$1" '$6 == shard && $5 != "-" { owner = $1 } $6 == shard && $7 == 0 { declared = $1 }
+    END { print (owner != "" ? owner : declared) }' "$work/state"
+}
+
+# has_open_slots: succeeds if a slot is on its way to another node. Redis shows such a slot in brackets.
+has_open_slots() { awk '$5 ~ /\[/ { found = 1 } END { exit !found }' "$work/state"; }
+
+# each_slot: reads lists such as 0-99,512, and prints one slot on each line.
+each_slot() {
+  tr , '\n' | awk -F- '/^[0-9]/ { for (slot = $1 + 0; slot <= $NF + 0; slot++) print slot }'
+}
+
 
 names=$work/layout
 declared() { cut -d ' ' -f 1 "$names" | grep -Fqx -- "$1"; }
@@ -173,7 +256,7 @@ about() {
 
 # healthy [NODE]: every node answers and suspects no other, no slot moves, and every replica but NODE is in sync.
 healthy() {
-  look all || return 1
+  discover all || return 1
   awk '$3 ~ /fail|handshake|noaddr/ { print $1 " sees a node as " $3; exit 1 }
     $5 ~ /\[/ { print $1 " moves a slot"; exit 1 }
     { role = ($3 ~ /slave/ ? $4 : "primary") }

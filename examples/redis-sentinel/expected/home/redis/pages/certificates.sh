@@ -169,9 +169,9 @@ look() {
   done <"$work/sentinels"
 }
 
-# primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
+# primary: prints the primary according to the sentinel that knows the latest failover, and then the most replicas (F-RD-20).
 primary() {
-  sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
+  sort -k 2,2n -k 5,5n "$work/named" | tail -n 1 >"$work/latest"
   read -r _ _ host port _ <"$work/latest" || return 1
   found=$(called "$host" "$port")
   [ -n "$found" ] || return 1
@@ -182,8 +182,7 @@ primary() {
 table() {
   printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
   while read -r name host port _ _ rank _ _ zone; do
-    declared=replica
-    if [ "$rank" = 0 ]; then declared=primary; fi
+    case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
     now=$(awk -v name="$name" '$1 == name { print $2 }' "$work/state")
     printf '%-24s %-14s %-9s %-9s %s\n' "$name" "$zone" "$declared" "${now:--}" "$host:$port"
   done <"$work/layout"

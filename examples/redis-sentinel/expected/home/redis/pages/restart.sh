@@ -177,9 +177,9 @@ look() {
   done <"$work/sentinels"
 }
 
-# primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
+# primary: prints the primary according to the sentinel that knows the latest failover, and then the most replicas (F-RD-20).
 primary() {
-  sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
+  sort -k 2,2n -k 5,5n "$work/named" | tail -n 1 >"$work/latest"
   read -r _ _ host port _ <"$work/latest" || return 1
   found=$(called "$host" "$port")
   [ -n "$found" ] || return 1
@@ -190,12 +190,82 @@ primary() {
 table() {
   printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
   while read -r name host port _ _ rank _ _ zone; do
-    declared=replica
-    if [ "$rank" = 0 ]; then declared=primary; fi
+    case $rank in 0) declared=primary ;; -) declared=no ;; *) declared=replica ;; esac
     now=$(awk -v name="$name" '$1 == name { print $2 }' "$work/state")
     printf '%-24s %-14s %-9s %-9s %s\n' "$name" "$zone" "$declared" "${now:--}" "$host:$port"
   done <"$work/layout"
 }
+
+# The running nodes can differ from the declared ones: a node that has left the blueprint serves until reshard.sh removes it.
+cp "$work/layout" "$work/declared"
+
+# member_name HOST PORT: the name of an undeclared node, which is its StatefulSet in Kubernetes and its address elsewhere.
+member_name() {
+  case $1 in
+  *-0.*-nodes.*.svc*) say "${1%%-0.*}" ;;
+  *) say "$1:$2" ;;
+  esac
+}
+
+# departing: prints the undeclared nodes that `discover` has found.
+departing() { awk '$6 == "-" { print $1 }' "$work/layout"; }
+
+# await_network: network policies admit a new pod only after some seconds. A node that is down must not stop the Job.
+await_network() {
+  [ -n "${KUBERNETES_SERVICE_HOST:-}" ] || return 0
+  network_deadline=$(($(date +%s) + 20))
+  until look all 2>/dev/null || [ "$(date +%s)" -ge "$network_deadline" ]; do sleep 1; done
+}
+
+# drop_row FILE NAME
+drop_row() {
+  awk -v name="$2" '$1 != name' "$1" >"$1.new"
+  mv "$1.new" "$1"
+}
+
+cp "$work/sentinels" "$work/declared-sentinels"
+
+# reported master|replicas|sentinels: prints the host and port of each server that a declared sentinel knows to be up.
+reported() {
+  while read -r reporter _; do
+    if grep -q "^$reporter " "$work/declared-sentinels"; then watch "$reporter" sentinel "$1" "$store" || true; fi
+  done <"$work/named" | tr -d '\r' | awk '
+    previous == "ip" { host = $0 }
+    previous == "port" { port = $0 }
+    previous == "flags" && !/s_down/ { print host, port }
+    { previous = $0 }' | sort -u
+}
+
+# discover all|any: like `look`, but first adds the undeclared nodes and sentinels that respond. Such a node has the rank "-".
+discover() {
+  cp "$work/declared" "$work/layout"
+  cp "$work/declared-sentinels" "$work/sentinels"
+  look "$1" || return 1
+  # An undeclared primary that no declared node follows belongs to another Redis.
+  primary >/dev/null || awk '
+    FILENAME ~ /state$/ { followed[$3, $4] = 1; next }
+    ($3, $4) in followed { found = 1 }
+    END { exit !found }' "$work/state" "$work/named" || return 0
+
+  { reported master && reported replicas; } >"$work/reported"
+  while read -r host port; do
+    [ -z "$(called "$host" "$port")" ] || continue
+    member=$(member_name "$host" "$port")
+    say "$member $host $port - 0 - - - -" >>"$work/layout"
+    on "$member" ping >/dev/null 2>&1 || drop_row "$work/layout" "$member"
+  done <"$work/reported"
+
+  reported sentinels >"$work/reported"
+  while read -r host port; do
+    if grep -Fq " $host $port " "$work/sentinels"; then continue; fi
+    member=$(member_name "$host" "$port")
+    say "$member $host $port -" >>"$work/sentinels"
+    watch "$member" sentinel master "$store" >/dev/null 2>&1 || drop_row "$work/sentinels" "$member"
+  done <"$work/reported"
+  [ -z "$(departing)$(departing_sentinels)" ] || look "$1"
+}
+
+departing_sentinels() { awk '$4 == "-" { print $1 }' "$work/sentinels"; }
 
 names=$work/layout
 if [ "$kind" = sentinel ]; then names=$work/sentinels; fi
@@ -218,7 +288,7 @@ about() {
 
 # healthy [NODE]: all sentinels name one primary and see a quorum, and every replica but NODE is in sync. Sets `owner`.
 healthy() {
-  look all || return 1
+  discover all || return 1
   [ "$(awk '{ print $3, $4 }' "$work/named" | sort -u | wc -l)" -eq 1 ] || not "the sentinels name different primaries" || return 1
   owner=$(primary) || not "the sentinels name no node of roles.md" || return 1
   awk -v owner="$owner" -v host="$(field "$owner" 2)" -v port="$(field "$owner" 3)" -v spared="${1:-}" '

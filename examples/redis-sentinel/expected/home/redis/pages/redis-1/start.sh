@@ -61,12 +61,13 @@ self='10.0.1.41 6379'
 REDISCLI_AUTH=$(cat /etc/redis/replica-password)
 export REDISCLI_AUTH
 
-# Prints each sentinel's view: epoch host port known-replicas.
+# Prints each sentinel's view: epoch host port known-replicas. A new sentinel that reached no other at its start names the declared
+# primary, and knows no replica. So a sentinel that knows replicas counts half an epoch more.
 asked() {
   while read -r host port; do
     timeout 3 redis-cli -h "$host" -p "$port" --user replica --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key sentinel master pages </dev/null 2>/dev/null | tr -d '\r' | awk '
       NR % 2 { key = $0; next } { value[key] = $0 }
-      END { if (value["ip"] != "") print value["config-epoch"] + 0, value["ip"], value["port"], value["num-slaves"] + 0 }'
+      END { if (value["ip"] != "") print value["config-epoch"] (value["num-slaves"] > 0 ? ".5" : ""), value["ip"], value["port"], value["num-slaves"] + 0 }'
   done <<SENTINELS
 10.0.1.41 26379
 10.0.2.41 26379

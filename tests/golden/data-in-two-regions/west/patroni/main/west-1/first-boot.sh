@@ -187,6 +187,8 @@ fi
 [ -r /etc/patroni/backup-server.sh ] || complain 'not copied:' /etc/patroni/backup-server.sh
 [ -r /etc/patroni/start-over.sh ] || complain 'not copied:' /etc/patroni/start-over.sh
 [ -r /etc/patroni/login.sh ] || complain 'not copied:' /etc/patroni/login.sh
+[ -r /etc/patroni/restart.sh ] || complain 'not copied:' /etc/patroni/restart.sh
+[ -r /etc/patroni/settings.sh ] || complain 'not copied:' /etc/patroni/settings.sh
 [ -r /etc/patroni/promote.sh ] || complain 'not copied:' /etc/patroni/promote.sh
 [ -r /etc/patroni/haproxy.cfg ] || complain 'not copied:' /etc/patroni/haproxy.cfg
 [ -r /etc/patroni/hold.sh ] || complain 'not copied:' /etc/patroni/hold.sh

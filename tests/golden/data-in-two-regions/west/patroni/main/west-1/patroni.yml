@@ -33,7 +33,7 @@ etcd3:
   cert: /etc/hagen/tls/tls.crt
   key: /etc/hagen/tls/tls.key
 
-# Read ONCE, when the cluster is created (F-PT-11). Apply later changes with `patronictl edit-config` (R-PG-34).
+# Read ONCE, when the cluster is created (F-PT-11). The installation merges later changes of `dcs` with settings.sh.
 bootstrap:
   # A new cluster starts empty; recover.sh starts one from the backups instead.
   method: initdb

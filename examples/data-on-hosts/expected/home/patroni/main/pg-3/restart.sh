@@ -1,0 +1,204 @@
+#!/usr/bin/env bash
+# Restarts PostgreSQL on the members of this region that show "Pending restart", one at a time.
+#
+#   restart.sh   restarts the replicas, and then the leader in place. Its clients are disconnected for a few seconds.
+#   --dry-run    makes the same checks, says what it would do, and changes nothing
+#
+# With a standby region, run it there first to raise a limit such as max_connections, and there last to lower one.
+# Run it on one member, as root, or as the PostgreSQL account with the environment file. If it stops early, run it again.
+set -euo pipefail
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+
+bin=/usr/lib/postgresql/16/bin
+data=/var/lib/postgresql/16/main
+configuration=/etc/patroni/patroni.yml
+printf -v scope %s patroni-main
+own_rest=https://10.0.3.11:8008
+# The members of this region and their Patroni REST URLs.
+members=(pg-1 pg-2 pg-3 )
+rests=(https://10.0.1.11:8008 https://10.0.2.11:8008 https://10.0.3.11:8008 )
+
+say() { printf '%s\n' "$*"; }
+# Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
+fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
+refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
+
+ctl() { patronictl -c "$configuration" "$@"; }
+
+# These requests only check who is running. They skip certificate checks, so that an expired one does not hide a member.
+# rest URL: the HTTP status, or 000 if there is none.
+rest() {
+    curl --silent --output /dev/null --max-time 5 --write-out '%{http_code}' --insecure "$1" || true
+}
+
+# answers URL: succeeds unless the name does not resolve, the connection is refused, or the request times out.
+answers() {
+    local code=0
+    curl --silent --output /dev/null --max-time 5 --insecure "$1" || code=$?
+    case $code in
+        6 | 7 | 28) return 1 ;;
+        *) return 0 ;;
+    esac
+}
+
+# Refuses if Patroni or PostgreSQL runs on this host. With `everywhere`, also if any member runs or is in the consensus store.
+nobody_runs() {
+    local at known
+    if answers "$own_rest/liveness"; then refuse "Patroni runs on this host: stop it first"; fi
+    if [ -f "$data/postmaster.pid" ] && "$bin/pg_ctl" --pgdata="$data" status >/dev/null; then
+        refuse "PostgreSQL runs on this host without Patroni: $bin/pg_ctl --pgdata=$data stop"
+    fi
+    [ "${1:-}" = everywhere ] || return 0
+    for at in "${!members[@]}"; do
+        if answers "${rests[at]}/liveness"; then refuse "Patroni runs on ${members[at]}: stop it on all members first"; fi
+    done
+    known=$(ctl list --format json) || fail "the consensus store does not answer: start etcd first, empty if necessary"
+    case $known in
+        *'"Member"'*) refuse "the consensus store still lists a running member; a stopped member expires after ttl, 20s: $known" ;;
+    esac
+}
+
+# has_data: succeeds if the data directory holds anything.
+has_data() { [ -d "$data" ] && [ -n "$(ls -A --ignore=lost+found -- "$data")" ]; }
+
+# movable: refuses if the old data cannot be moved aside.
+movable() {
+    has_data || return 0
+    if [ -L "$data" ] || mountpoint -q -- "$data"; then
+        refuse "$data is a link or a mount point, so it cannot be moved aside. Mount an empty volume, and use a directory below the mount point"
+    fi
+    # A tablespace is often a separate volume, so its content cannot be moved aside in place. You must choose where it goes.
+    local tablespace
+    for tablespace in "$data"/pg_tblspc/*; do
+        if [ -d "$tablespace" ] && [ -n "$(ls -A --ignore=lost+found -- "$tablespace/")" ]; then
+            refuse "a tablespace holds old data: move the content of $(readlink -- "$tablespace") to a safe place, and keep the empty directory"
+        fi
+    done
+}
+
+# Move old data aside, never delete it: it may hold the only copy of some writes.
+aside() {
+    place=
+    if ! has_data; then
+        say "there is no data in $data"
+        return 0
+    fi
+    movable
+    place=$data.$(date -u +%Y%m%dT%H%M%SZ)
+    mv -- "$data" "$place" || fail "cannot move $data; its parent directory must belong to the account"
+    mkdir -m 0700 -- "$data"
+    say "moved away: $place"
+}
+
+# Deletes the cluster's keys, so that the next start recreates the cluster from patroni.yml.
+forget_cluster() {
+    local left
+    printf '%s\nYes I am aware\n' "$scope" | ctl remove "$scope" >/dev/null 2>&1 || true
+    ctl list >/dev/null || fail 'the consensus store does not answer any more: the keys of the cluster may still exist'
+    left=$(ctl show-config "$scope" 2>/dev/null) || true
+    case $left in
+        '' | null | '{}') say "the consensus store has forgotten $scope" ;;
+        *) fail "patronictl remove did not remove $scope" ;;
+    esac
+}
+
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+[ $# = 0 ] || misused "unknown argument $1"
+
+# Root has no passwords in its environment, so systemd reads them as it does for Patroni.
+if [ -z "${PATRONI_RESTAPI_PASSWORD:-}" ]; then
+    ctl() {
+        systemd-run --quiet --pipe --wait --collect --property=User="$(stat --format=%U -- "$data")" \
+            --property=EnvironmentFile=/etc/patroni/main.env "$(command -v patronictl)" -c "$configuration" "$@"
+    }
+fi
+
+# reports INDEX TEXT: whether the member's own status contains the text. The consensus store lags behind by a loop.
+reports() {
+    local status
+    status=$(curl --silent --max-time 5 --insecure "${rests[$1]}/patroni") || fail "Patroni does not answer on ${members[$1]}"
+    [[ $status == *"$2"* ]]
+}
+is_pending() { reports "$1" '"pending_restart": true'; }
+
+# Sets `leader` and `replicas` to indexes. Fails unless there is a leader, and every other member streams and has caught up.
+is_healthy() {
+    local at
+    leader=
+    replicas=()
+    for at in "${!members[@]}"; do
+        if [ "$(rest "${rests[at]}/leader")" = 200 ] && reports "$at" '"state": "running"'; then
+            leader=$at
+        elif [ "$(rest "${rests[at]}/replica?lag=16MB")" = 200 ] && reports "$at" '"replication_state": "streaming"'; then
+            replicas+=("$at")
+        else
+            return 1
+        fi
+    done
+    [ -n "$leader" ]
+}
+
+restart() {
+    local answer deadline=$((SECONDS + 900))
+    say "restarting ${members[$1]}"
+    # patronictl exits with 0 even if the restart fails.
+    answer=$(ctl restart "$scope" "${members[$1]}" --force 2>&1) || true
+    [[ $answer == *'Success: restart'* ]] || fail "${members[$1]} has not restarted: $answer"
+    # Patroni needs a loop to choose its synchronous standby again.
+    while sleep 7 && ! is_healthy; do
+        [ "$SECONDS" -lt "$deadline" ] || fail 'the cluster has not become healthy: check patronictl list'
+        say 'waiting until every replica streams'
+    done
+}
+
+# A member notices a new setting only in its next loop.
+sleep 7
+is_healthy || refuse 'the cluster needs a leader, and every replica must stream: check patronictl list'
+if reports "$leader" '"pause": true'; then refuse 'the cluster is paused: run patronictl resume when the maintenance is over'; fi
+
+steps=()
+for at in "${replicas[@]}" "$leader"; do
+    if is_pending "$at"; then steps+=("restart ${members[at]}"); fi
+done
+would "${steps[@]:-restart nothing}"
+
+# Replicas go first, so that a bad value stops before the leader. Patroni keeps a lowered limit on them until the leader
+# has restarted, so they may need a second turn.
+for at in "${replicas[@]}" "$leader" "${replicas[@]}"; do
+    if is_pending "$at"; then restart "$at"; fi
+done
+for at in "${!members[@]}"; do
+    if is_pending "$at"; then
+        fail "${members[at]} still waits for a restart. To lower a limit, restart the primary region first, and run this again."
+    fi
+done
+say 'done: no member waits for a restart'
