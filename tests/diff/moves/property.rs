@@ -28,14 +28,14 @@ fn follow_redis_chains(platform: &str) {
         let mut dice = Dice(seed);
         for topology in ["cluster", "sentinel"] {
             let mut project = random_redis_project(platform, topology, &mut dice);
-            println!("seed {seed} starts with {}", project.fields);
+            eprintln!("seed {seed} starts with {}", project.fields);
             for _ in 0..CHAIN_LENGTH {
                 let before = oracle::redis_nodes(&project);
                 for _ in 0..=dice.below(2) {
                     systems::edit_redis(&mut project.fields, &mut dice);
                 }
                 systems::adjust_hosts(&mut project.fields, &before, &mut dice);
-                println!("seed {seed} continues with {}", project.fields);
+                eprintln!("seed {seed} continues with {}", project.fields);
 
                 refusals += usize::from(render_as_advised(&mut project, &before));
                 assert_nodes_stay(&project, &before);
@@ -146,7 +146,7 @@ fn other_pods_reach_their_volumes_over_chains_of_edits() {
             for _ in 0..=dice.below(2) {
                 systems::edit_volumes(&mut edited, &mut dice);
             }
-            println!("seed {seed} continues with {edited}");
+            eprintln!("seed {seed} continues with {edited}");
             let Some(next) = render_if_valid(edited) else { continue };
 
             let losses = next.losses(project.shell.path().join("out").to_str().unwrap());
