@@ -43,8 +43,7 @@ class Topology:
         self.nodes = {f"{self.name}-{zone}-{number}": zone for zone, count in zones.items() for number in range(count)}
         self.file.write_text(yaml.safe_dump(self.blueprint))
         run(HAGEN, "render", self.file, "-o", WORK / self.name)
-        # Like a job, the pod that merges Patroni's settings is no part of the assessment.
-        files = sorted(file for file in (WORK / self.name / "home/kubernetes").glob("*.yaml") if not file.match("*.settings.yaml"))
+        files = sorted((WORK / self.name / "home/kubernetes").glob("*.yaml"))
         self.objects = [thing for file in files for thing in yaml.load_all(file.read_text(), yaml.CSafeLoader) if thing]
         self.objects += claim_objects(self.blueprint)
         workloads = self.of(*WORKLOADS)
