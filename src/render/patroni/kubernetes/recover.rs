@@ -241,4 +241,5 @@ fn render_inspection_job(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         "patroni/kubernetes/look.yaml.tera",
         context,
     );
+    jobs.part("look.sh", "patroni/kubernetes/look.sh.tera", &json!({}));
 }
