@@ -152,7 +152,7 @@ pub(crate) fn verify_pgbouncer(text: &str) -> Vec<Fault> {
 }
 
 /// The words of a connection string; quotes hold blanks together.
-fn split_words(text: &str) -> Vec<&str> {
+pub(crate) fn split_words(text: &str) -> Vec<&str> {
     let mut words = Vec::new();
     let mut start = None;
     let mut quoted = false;

@@ -5,6 +5,7 @@ use serde_json::{Map, Value};
 use super::settings::{SettingEdit, changed_login, is_listed, moved_address};
 use super::syntax::{code_lines, insert_setting};
 use crate::diff::{Risk, RiskRating};
+use crate::verify::ini;
 
 const HAPROXY_SECTIONS: &str = "global defaults listen frontend backend resolvers";
 const HAPROXY_TUNING: &str = "maxconn log retries timeout balance stats clitcpka* srvtcpka* tcplog httplog dontlog* \
@@ -64,11 +65,19 @@ pub(super) fn rate_haproxy(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     })
 }
 
+/// The options of a pooled database, without the query that tests a new connection.
+fn destination(connection: &str) -> Vec<&str> {
+    let mut options = ini::split_words(connection);
+    options.retain(|option| !option.starts_with("connect_query="));
+    options
+}
+
 pub(super) fn rate_pgbouncer(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let [before, after] = edit.texts();
     Some(match edit.path {
         ["databases", _] if edit.is_added() => reload(),
         ["databases", _] if edit.is_removed() => RiskRating::new(Risk::Outage, "clients of this database are refused"),
+        ["databases", _] if destination(&before) == destination(&after) => reload(),
         ["databases", _] => RiskRating::new(Risk::Failover, "the pool sends its clients to another server"),
         ["pgbouncer", "listen_addr"] if before.split(',').all(|old| after.split(',').any(|new| new == old)) => {
             RiskRating::new(

@@ -51,6 +51,8 @@ struct PgbouncerIni {
     database: String,
     writer: String,
     writer_is_remote: bool,
+    /// Whether the pool must itself close the writer's connections that reach a standby. A router does that for it.
+    leaves_standbys: bool,
     replicas: String,
     postgres_port: u16,
     port: u16,
@@ -207,6 +209,7 @@ fn pgbouncer_context(site: &PatroniPodSite<'_>) -> PgbouncerIni {
     PgbouncerIni {
         database: site.cluster.database.clone(),
         writer_is_remote: remote_writer.is_some(),
+        leaves_standbys: (site.role == PostgresRole::Primary || remote_writer.is_some()) && !site.cluster.has_router(),
         writer: remote_writer.unwrap_or_else(|| site.object.clone()),
         replicas: names::postgres_replicas(&site.cluster.name),
         postgres_port: spec.ports.postgres,
