@@ -298,6 +298,7 @@ fn build_workload<'a>(
         Kind::Proxy => new(proxy_tier(blueprint), Zones::Even, fixed(100, 128)),
         Kind::Etcd => new(postgres()?.tier.as_ref(), Zones::Bound, fixed(100, 256)),
         Kind::Router => new(postgres()?.tier.as_ref(), Zones::Even, fixed(100, 128)),
+        Kind::Settings => new(None, Zones::Any, fixed(10, 32)),
         Kind::Pool => {
             let spec = postgres()?;
             let request = ResourceRequest::new(spec.pool.resources.cpu, spec.pool.resources.memory);
