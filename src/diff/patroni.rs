@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::content::parameters::is_read_at_start;
 use super::content::patroni::{rate_dynamic_setting, without_nulls};
 use super::content::settings::compare_settings;
 use super::{Change, ChangeKind, Comparison, Risk, RiskRating};
@@ -29,13 +30,16 @@ impl RenderedPatroniConfig {
         format!("{}/{}", self.region.as_deref().unwrap_or_default(), self.scope)
     }
 
-    fn apply_advice(&self) -> String {
-        match self.host_directory {
-            Some(_) => "run the playbook".to_owned(),
-            None => format!(
-                "apply the rendered output; if a difference remains, run {}/roll.sh",
-                self.directory
-            ),
+    fn apply_advice(&self, change: &Change) -> String {
+        let deploy = match self.host_directory {
+            Some(_) => "run the playbook",
+            None => "apply the rendered output",
+        };
+        let parameter = change.at.strip_prefix("postgresql.parameters.");
+        if parameter.is_some_and(is_read_at_start) {
+            format!("{deploy}, then {}", self.restart_advice())
+        } else {
+            deploy.to_owned()
         }
     }
 
@@ -310,7 +314,7 @@ fn add_advice(change: &mut Change, rendered: &RenderedPatroniConfig, unapplied: 
 
     let overwrite = rendered.overwrite_advice();
     let advice = if is_edit {
-        rendered.apply_advice()
+        rendered.apply_advice(change)
     } else if unapplied.is_some() {
         format!("an apply keeps the running value; set it in the blueprint, or {overwrite}")
     } else {

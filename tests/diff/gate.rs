@@ -275,7 +275,8 @@ fn the_slots_of_redis_cli_are_no_failover() {
     shell
         .run("diff b.yaml --against nodes.txt")
         .exits(1)
-        .prints("].slots")
+        .prints("].replicas")
+        .lacks("].slots")
         .lacks("].primary");
     shell.write("nodes.txt", &lines[..2].concat());
     shell

@@ -4,7 +4,7 @@ mod ansible;
 pub(super) mod dns;
 mod etcd;
 mod format;
-mod parameters;
+pub(super) mod parameters;
 pub(super) mod patroni;
 mod pgbackrest;
 mod presence;

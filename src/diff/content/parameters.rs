@@ -89,7 +89,7 @@ pub(crate) fn rate_parameter(
     }
 }
 
-pub(super) fn is_read_at_start(name: &str) -> bool {
+pub(in crate::diff) fn is_read_at_start(name: &str) -> bool {
     is_listed(AT_START, &name.to_ascii_lowercase())
 }
 

@@ -1,10 +1,13 @@
 //! Reads Patroni in its pods, and compares the answers.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::evidence::PodEvidence;
 use super::rendered::{DatastoreManifest, pod_names};
+use crate::diff::content::parameters::is_read_at_start;
 use crate::diff::kubernetes::parse_objects;
 use crate::diff::patroni::{compare_config, pending_restart, values_equal};
 use crate::diff::{Change, Comparison, Risk, RiskRating};
@@ -25,14 +28,22 @@ struct PatroniPodState {
     status: Value,
     /// The mounted patroni.yml.
     file: String,
-    /// The values that Patroni has written to postgresql.conf for the parameters of its local file.
+    /// The values that Patroni has written to postgresql.conf for the declared parameters.
     parameters: Option<Value>,
+    /// The declared parameters that someone has set with `ALTER SYSTEM`.
+    overrides: BTreeMap<String, Value>,
     pg_hba: Option<Value>,
 }
 
 fn rendered_file(manifest: &DatastoreManifest<'_>, stateful_set: &Value) -> Option<Value> {
     let text = manifest.mounted_file(stateful_set, "patroni.yml")?;
     parse_objects(&manifest.artifact.path, text).ok()?.pop()
+}
+
+/// The local section comes last, because it overrides the dynamic configuration.
+fn declared_parameters(file: &Value) -> BTreeMap<&str, &Value> {
+    let dynamic = file["bootstrap"]["dcs"]["postgresql"]["parameters"].entries();
+    dynamic.chain(file["postgresql"]["parameters"].entries()).collect()
 }
 
 pub(super) fn read_commands(manifest: &DatastoreManifest<'_>) -> Vec<PodCommand> {
@@ -47,7 +58,7 @@ pub(super) fn read_commands(manifest: &DatastoreManifest<'_>) -> Vec<PodCommand>
             .unwrap_or_default();
         let data_directory = str_or_empty(&file["postgresql"]["data_dir"]);
         let mut words = vec!["python3", "-IBc", READER, port, data_directory];
-        words.extend(file["postgresql"]["parameters"].entries().map(|(name, _)| name));
+        words.extend(declared_parameters(&file).into_keys());
         for pod in pod_names(stateful_set) {
             commands.push(PodCommand {
                 pod,
@@ -88,6 +99,7 @@ pub(super) fn compare_members(
                 let rating = RiskRating::new(Risk::Reload, why).by(format!("after the apply, {how}"));
                 changes.push(Change::between("pending_reload", true, false, rating));
             }
+            changes.extend(overridden_parameters(member, &file));
             all.add(Comparison::of_subject(
                 manifest.artifact,
                 format!("Patroni member {pod}"),
@@ -107,6 +119,28 @@ pub(super) fn compare_members(
         }
     }
     all
+}
+
+/// No edit of the blueprint reaches these parameters.
+fn overridden_parameters(member: &PatroniPodState, rendered: &Value) -> Vec<Change> {
+    let mut changes = Vec::new();
+    for (name, declared) in declared_parameters(rendered) {
+        let Some(running) = member.overrides.get(name).filter(|it| !values_equal(it, declared)) else {
+            continue;
+        };
+        let risk = if is_read_at_start(name) {
+            Risk::BriefOutage
+        } else {
+            Risk::Reload
+        };
+        let rating = RiskRating::new(risk, "a value from ALTER SYSTEM overrides the blueprint").by(format!(
+            "set that value in the blueprint, or run `ALTER SYSTEM RESET {name}` and then `SELECT pg_reload_conf()` \
+             on this member"
+        ));
+        let at = format!("postgresql.parameters.{name}");
+        changes.push(Change::between(at, running.clone(), declared.clone(), rating));
+    }
+    changes
 }
 
 /// Patroni does not report its local configuration, so the evidence is what it has written for PostgreSQL.

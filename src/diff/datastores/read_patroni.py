@@ -49,6 +49,19 @@ def read_data_file(name: str) -> str:
     return file.read_text() if file.exists() else ""
 
 
+def read_parameters(file: str) -> dict[str, str]:
+    """Returns only the parameters that the arguments name, because others may contain passwords."""
+    written = re.findall(r"^(\S+) = '(.*)'$", read_data_file(file), re.MULTILINE)
+    values = {name.lower(): value.replace("''", "'") for name, value in written}
+    return {name: values[name.lower()] for name in sys.argv[3:] if name.lower() in values}
+
+
+def read_overrides() -> dict[str, str]:
+    """ALTER SYSTEM overrides Patroni's postgresql.conf, but not the command line that Patroni gives the server."""
+    options = read_data_file("postmaster.opts")
+    return {name: value for name, value in read_parameters("postgresql.auto.conf").items() if f'"--{name}=' not in options}
+
+
 def await_reload(config: dict) -> None:
     """Patroni saves this file after a reload. Until then, its status may lack a pending restart."""
     # A restored replica can have the file of its backup, so a lasting difference proves nothing.
@@ -63,8 +76,9 @@ def main() -> None:
     config = get("/config")
     await_reload(config)
     state = {"config": config, "status": get("/patroni"), "file": Path("/etc/patroni/patroni.yml").read_text()}
-    if written := re.findall(r"^(\S+) = '(.*)'$", read_data_file("postgresql.conf"), re.MULTILINE):
-        state["parameters"] = {name: value.replace("''", "'") for name, value in written if name in sys.argv[3:]}
+    state["overrides"] = read_overrides()
+    if read_data_file("postgresql.conf"):
+        state["parameters"] = read_parameters("postgresql.conf")
         state["pg_hba"] = [line for line in read_data_file("pg_hba.conf").splitlines() if not line.startswith("#")]
     print(json.dumps(hide_passwords(state)))
 

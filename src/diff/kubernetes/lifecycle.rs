@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::cloudnative::archives::rate_expected_refusal;
 use super::compare::{CompareSettings, compare_object};
 use super::owners::{GITOPS, Owners};
-use super::subject::RiskSubject;
+use super::subject::{RiskSubject, StorePart};
 use super::workloads::restart_rating;
 use crate::diff::{Change, ChangeKind, Risk, RiskRating};
 use crate::state::HAGEN;
@@ -17,6 +17,9 @@ pub(super) fn rejected_change(subject: RiskSubject<'_>, why: &str) -> Change {
     let advice = if subject.kind == "Cluster" {
         "fix the reported problem, which may be a field that another field manager keeps; do not delete the Cluster, \
          because that deletes its volumes"
+    } else if subject.holds_data() {
+        "expect this for a larger volume, which roll.sh then grows, and fix any other problem; do not delete the \
+         StatefulSet, because that stops all its pods"
     } else {
         "fix the reported problem; if the field is immutable, delete the object and apply it again"
     };
@@ -30,6 +33,13 @@ pub(super) fn rejected_change(subject: RiskSubject<'_>, why: &str) -> Change {
         owner: None,
         graded: rate_expected_refusal(why).unwrap_or(rating),
     }
+}
+
+/// Whether the object is a datastore's Job that has completed. Such a Job gets a new name with each change to its
+/// script, and the former one has no further effect.
+pub(super) fn is_completed_upkeep(live: &Value) -> bool {
+    let subject = RiskSubject::of(live);
+    subject.kind == "Job" && subject.part == Some(StorePart::Upkeep) && live["status"]["completionTime"].is_string()
 }
 
 /// Detects a terminating object, which looks unchanged while a finalizer holds it.

@@ -218,6 +218,9 @@ impl RegionSides<'_> {
         let remaining = RemainingObjects::new(self.rendered);
         let mut differences = Vec::new();
         for (id, old) in self.old.iter().filter(|(id, _)| !self.rendered.contains_key(id)) {
+            if lifecycle::is_completed_upkeep(old.object) {
+                continue;
+            }
             let is_own = self.cluster.is_none() || self.is_labelled(id, old.object);
             let (what, rating) = if is_own {
                 (

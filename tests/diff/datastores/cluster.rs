@@ -87,6 +87,7 @@ impl FakeCluster {
             "config": config,
             "status": {"role": "replica"},
             "file": file,
+            "overrides": {},
             "parameters": parsed["postgresql"]["parameters"],
         });
         for ordinal in 0..3 {

@@ -30,6 +30,18 @@ fn other_slot_ranges_are_no_difference() {
 }
 
 #[test]
+fn a_former_bootstrap_job_is_left_over_only_until_it_completes() {
+    let mut cluster = FakeCluster::as_rendered();
+    let mut job = cluster.objects.iter().find(|it| it["kind"] == "Job").unwrap().clone();
+    job["metadata"]["name"] = "redis-sessions-bootstrap-0".into();
+    cluster.objects.push(job);
+    cluster.diff("kubernetes").exits(1).prints("1 left over");
+
+    cluster.object("Job", "redis-sessions-bootstrap-0")["status"] = json!({"completionTime": "2026-01-01T00:00:00Z"});
+    cluster.diff("kubernetes").exits(0).prints("no difference");
+}
+
+#[test]
 fn a_request_whose_connection_closes_is_repeated() {
     let mut cluster = FakeCluster::as_rendered();
     cluster.closes_first_attempts = true;
@@ -53,8 +65,21 @@ fn a_dynamic_setting_names_the_command_that_fits_its_cause() {
         .diff("patroni")
         .exits(1)
         .prints("so an apply removes it")
-        .lacks("--overwrite")
+        .lacks("roll.sh")
         .lacks("pending_reload");
+}
+
+#[test]
+fn a_parameter_that_alter_system_overrides_is_a_difference() {
+    let none = r#""overrides":{}"#;
+    FakeCluster::as_rendered()
+        .with_output("postgres-main-0", none, r#""overrides":{"work_mem":"32MB"}"#)
+        .with_output("postgres-main-1", none, r#""overrides":{"work_mem":"1GB"}"#)
+        .diff("patroni")
+        .exits(1)
+        .prints(r#"work_mem: "1GB" -> "32MB""#)
+        .prints("ALTER SYSTEM RESET work_mem")
+        .lacks("postgres-main-0");
 }
 
 #[test]

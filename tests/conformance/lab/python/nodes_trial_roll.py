@@ -174,8 +174,31 @@ def returning_volume(system):
     expect("copying postgres-main-2 again" in output, "roll.sh rebuilds the member", output)
 
 
-SCENARIOS = [refusals, interrupted_growth, growth_with_an_image, raised_and_lowered_limits, broken_pod_and_rollback,
-             removed_leader_and_standby, returning_volume]
+def overridden_parameter(system):
+    system.sql("ALTER SYSTEM SET work_mem = '9MB'")
+    system.sql("ALTER SYSTEM SET max_connections = 77")
+    report = system.hagen("diff", "--live", "patroni", status=1)
+    expect("RESET work_mem" in report and "max_connections" not in report, "`diff` reports only the override that has an effect", report)
+    system.sql("ALTER SYSTEM RESET ALL")
+    system.hagen("diff", "--live", "patroni")
+
+
+def outdated_service(system):
+    """The pool reconnects while the primary's Service leads to a standby, as it can after a failover. It must not stay there."""
+    selectors = {service["metadata"]["name"]: service["spec"].get("selector") for service in system.objects("services")}
+
+    def select_as(service):
+        system.kubectl("patch", "service/postgres-main", "--patch", json.dumps({"spec": {"selector": selectors[service]}}))
+        time.sleep(3)
+
+    select_as("postgres-main-replicas")
+    system.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname <> 'postgres'", system.leader()["metadata"]["name"])
+    time.sleep(5)
+    select_as("postgres-main")
+
+
+SCENARIOS = [overridden_parameter, outdated_service, refusals, interrupted_growth, growth_with_an_image, raised_and_lowered_limits,
+             broken_pod_and_rollback, removed_leader_and_standby, returning_volume]
 
 
 def trial(system, scenarios=SCENARIOS):
