@@ -26,6 +26,7 @@ use super::site::RedisSite;
 use super::{backup, page, secrets, sentinel};
 use crate::blueprint::cron::{Schedule, to_portable};
 use crate::blueprint::placement::Node;
+use crate::blueprint::raw::AppendFsync;
 use crate::blueprint::raw::{self, DestinationKind};
 use crate::blueprint::units::{Cpu, Duration};
 use crate::blueprint::{Redis, names};
@@ -264,6 +265,8 @@ fn roll_context<'a>(redis: &Redis, script: &'a PodScript, objects: &'a RedisObje
         name: &node.name,
         rendered: &node.rendered,
     });
+    let client = super::local_client(redis);
+    let appends = redis.spec.persistence.append_fsync != AppendFsync::Never;
     RedisRollScript {
         script,
         revisions: revisions.collect(),
@@ -273,8 +276,9 @@ fn roll_context<'a>(redis: &Redis, script: &'a PodScript, objects: &'a RedisObje
         bootstrap: &objects.bootstrap,
         storage: &objects.storage,
         storage_class: objects.storage_class.as_deref().unwrap_or_default(),
-        list_nodes: format!("{} cluster nodes", super::local_client(redis)),
-        count_keys: format!("{} dbsize", super::local_client(redis)),
+        list_nodes: format!("{client} cluster nodes"),
+        count_keys: format!("{client} dbsize"),
+        append: appends.then(|| format!("{client} config set appendonly yes && {client} info persistence")),
     }
 }
 

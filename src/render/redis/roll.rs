@@ -36,6 +36,8 @@ pub(super) struct RedisRollScript<'a, Script> {
     pub(super) count_keys: String,
     /// A shell command that prints `CLUSTER NODES` there.
     pub(super) list_nodes: String,
+    /// A shell command that switches the append-only file on and prints its state, if the node is to have that file.
+    pub(super) append: Option<String>,
 }
 
 /// The digest in the annotations of a node's StatefulSet.
