@@ -299,7 +299,7 @@ pub struct Render {
     #[arg(long)]
     pub force: bool,
     /// Write the output even if Redis nodes get another shard, zone or name, which separates deployed nodes from their
-    /// data, or if the etcd of a Patroni cluster gets another number of pods.
+    /// data, or if a Patroni cluster on Kubernetes gets another major version, consensus store or size of etcd.
     #[arg(long, conflicts_with_all = ["stdout", "check"])]
     pub move_nodes: bool,
     /// Selects the parts to render and the templates.

@@ -136,6 +136,11 @@ pub struct Change {
 }
 
 impl Change {
+    /// The restart that a new pod template needs, if its changed fields cannot carry that rating.
+    pub(super) fn of_pod_template(rating: RiskRating) -> Self {
+        Self::between("spec.template", "deployed", "rendered", rating)
+    }
+
     /// A running value that is not the declared value.
     pub(super) fn between(
         at: impl Into<String>,

@@ -1,11 +1,9 @@
 //! Names the script that finishes a change after the apply. The rules for single fields know neither the region nor
 //! the datastore, so their advice has a placeholder for its path.
 
-use std::collections::BTreeSet;
-
 use super::{Change, Difference, Risk};
 use crate::blueprint::raw::Replication;
-use crate::blueprint::{Blueprint, Postgres};
+use crate::blueprint::{Blueprint, Postgres, Redis};
 use crate::path;
 use crate::render::ArtifactSet;
 
@@ -30,44 +28,37 @@ pub(super) fn name_scripts(blueprint: &Blueprint, set: &ArtifactSet, difference:
                 advise_roll(cluster, change);
                 fill_in(change, PATRONI_ROLL, &script);
             } else if let Some(script) = host_script(blueprint, cluster, region) {
+                rate_sender_limit(change);
                 fill_in(change, PATRONI_ROLL, &format!("sudo {script}"));
             }
         }
         if let Some(redis) = redis {
-            if is_redis_pod_setting(change) && change.graded.risk == Risk::RollingRestart {
-                change.graded.set_how(format!("after the apply, run `{REDIS_ROLL}`"));
-            }
-            fill_in(change, REDIS_ROLL, &format!("{region}/redis/{}/roll.sh", redis.name));
+            advise_redis(redis, region, &difference.subject, change);
         }
         fill_in(change, KUSTOMIZATION, &format!("{region}/kubernetes"));
     }
 }
 
-/// One note for each roll.sh that the advice names, because a long report would bury the command.
-pub(super) fn closing_notes(set: &ArtifactSet, differences: &[Difference]) -> Vec<String> {
-    let changes = differences.iter().flat_map(|difference| &difference.changes);
-    let advice: BTreeSet<&str> = changes.filter_map(|change| change.graded.how.as_deref()).collect();
-
-    let mut notes = Vec::new();
-    for script in set.keys().filter(|path| path.ends_with("/roll.sh")) {
-        let options: BTreeSet<&str> = advice.iter().filter_map(|how| script_options(how, script)).collect();
-        if !options.is_empty() {
-            notes.push(format!("after the apply, run `{script}{}`", String::from_iter(options)));
+/// On hosts, the playbook restarts the nodes itself, but leaves other nodes as primaries.
+fn advise_redis(redis: &Redis, region: &str, subject: &str, change: &mut Change) {
+    let directory = format!("{region}/redis/{}", redis.name);
+    if change.graded.risk == Risk::RollingRestart {
+        if is_redis_pod_setting(change) {
+            change.graded.set_how(format!("after the apply, run `{REDIS_ROLL}`"));
+        } else if subject.ends_with("/redis.conf") {
+            change.graded.set_how(format!(
+                "the playbook restarts one node at a time with restart.sh; then run `{directory}/reshard.sh`, which \
+                 restores the declared primaries"
+            ));
         }
     }
-    notes
+    fill_in(change, REDIS_ROLL, &format!("{directory}/roll.sh"));
 }
 
-/// The options that follow the script in the advice, with their leading space. `None` if it is not named.
-fn script_options<'a>(how: &'a str, script: &str) -> Option<&'a str> {
-    // The path of the region `east` is also the end of that of `us-east`.
-    let (_, rest) = how
-        .split_once(script)
-        .filter(|(start, _)| start.ends_with([' ', '`']))?;
-    if rest.starts_with(" --") {
-        rest.split('`').next()
-    } else {
-        Some("")
+fn rate_sender_limit(change: &mut Change) {
+    if is_sender_limit(change) && change.graded.risk < Risk::BriefOutage {
+        change.graded.risk = Risk::BriefOutage;
+        change.graded.why = "the old limit applies until the members restart, which interrupts writes once".into();
     }
 }
 
@@ -76,15 +67,13 @@ fn advise_roll(cluster: &Postgres, change: &mut Change) {
         return;
     }
 
-    if is_sender_limit(change) && change.graded.risk < Risk::BriefOutage {
-        change.graded.risk = Risk::BriefOutage;
-        change.graded.why = "the old limit applies until the members restart, which needs one switchover".into();
-    } else if is_local_setting(change) && change.graded.risk == Risk::Reload {
+    rate_sender_limit(change);
+    if is_local_setting(change) && change.graded.risk == Risk::Reload {
         let advice = format!("after the apply, run `{PATRONI_ROLL}`, which reloads the file");
         change.graded.set_how(advice);
     }
 
-    let replaces_pods = change.at.starts_with("spec.template.") && change.graded.risk == Risk::BriefOutage;
+    let replaces_pods = change.at.starts_with("spec.template") && change.graded.risk == Risk::BriefOutage;
     if replaces_pods && !can_spare_a_member(cluster) {
         change.graded.risk = Risk::Outage;
         change.graded.why = "the cluster cannot spare a member, so writes stop until each new pod has started".into();
@@ -97,7 +86,7 @@ fn can_spare_a_member(cluster: &Postgres) -> bool {
     cluster.spec.member_count() > 1 + u32::from(is_strict)
 }
 
-/// A cluster can work with the old values of these limits, but roll.sh finishes every pending restart.
+/// A cluster can work with the old values of these limits, but the script finishes every pending restart.
 fn is_sender_limit(change: &Change) -> bool {
     let parameter = change.at.split_once("postgresql.parameters.");
     matches!(parameter, Some((_, "max_wal_senders" | "max_replication_slots")))
@@ -115,7 +104,7 @@ fn is_redis_pod_setting(change: &Change) -> bool {
 }
 
 /// Where restart.sh is installed, if the cluster runs on hosts.
-fn host_script(blueprint: &Blueprint, cluster: &Postgres, region: &str) -> Option<String> {
+pub(super) fn host_script(blueprint: &Blueprint, cluster: &Postgres, region: &str) -> Option<String> {
     let members = cluster.members(blueprint.region(region)?);
     Some(format!("{}/restart.sh", members.first()?.config))
 }

@@ -45,16 +45,23 @@ pub(super) fn rate_lasting_effects(
         }
         variables.rate_other_stores(difference);
         variables.rate_lost_hosts(difference);
-        for change in difference
-            .changes
-            .iter_mut()
-            .filter(|change| is_routine(change) && !is_database_tool(change))
-        {
-            if let Some(versions) = MajorVersions::from_change(&difference.subject, change) {
-                change.graded = versions.rating();
+        rate_major_versions(difference);
+    }
+}
+
+/// Another major version is unrated. Accepting it must not hide the outage that any new image of a datastore costs.
+fn rate_major_versions(difference: &mut Difference) {
+    let mut restart = None;
+    let changes = difference.changes.iter_mut();
+    for change in changes.filter(|change| is_routine(change) && !is_database_tool(change)) {
+        if let Some(versions) = MajorVersions::from_change(&difference.subject, change) {
+            let known = std::mem::replace(&mut change.graded, versions.rating());
+            if known.risk == Risk::BriefOutage {
+                restart = Some(Change::of_pod_template(known));
             }
         }
     }
+    difference.changes.extend(restart);
 }
 
 /// A new image of a store's members already costs a brief outage.

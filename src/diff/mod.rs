@@ -3,12 +3,13 @@
 //! Does no I/O: [`crate::state`] reads the sources, and [`crate::report`] prints the result.
 
 mod change;
+mod closing_notes;
 mod content;
 pub(crate) mod datastores;
-pub(crate) mod etcd_members;
 mod external_labels;
 mod files;
 mod finishing;
+pub(crate) mod fixed_fields;
 mod gaps;
 pub(crate) mod handwritten;
 mod kubernetes;
@@ -342,7 +343,8 @@ pub(crate) fn compare_all(
     all.differences.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
     all.differences.iter_mut().for_each(|difference| masks.hide(difference));
     if needs_finishing {
-        all.notes.extend(finishing::closing_notes(set, &all.differences));
+        all.notes
+            .extend(closing_notes::script_notes(blueprint, &all.differences));
     }
     all
 }

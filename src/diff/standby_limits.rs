@@ -62,6 +62,10 @@ pub(super) fn add_order(blueprint: &Blueprint, difference: &mut Difference) {
     }
 }
 
+pub(super) fn lowers_limit(cluster: &Postgres, change: &Change) -> bool {
+    moved_limits(cluster, change).iter().any(|(_, moved)| moved.is_lt())
+}
+
 /// The limits that a change raises or lowers.
 fn moved_limits(cluster: &Postgres, change: &Change) -> Vec<(&'static str, Ordering)> {
     // An apply leaves the fields of other managers alone.

@@ -5,6 +5,10 @@ use serde_json::Value;
 use crate::support::Shell;
 
 const SAMPLE: &str = include_str!("../../examples/guides/change/blueprint.yaml");
+const HOSTS: &str = include_str!("../../examples/data-on-hosts/blueprint.yaml");
+const REGIONS: &str = include_str!("../../examples/data-on-kubernetes/blueprint.yaml");
+const ETCD: &str =
+    "{kind: etcd, members: 3, image: 'example.com/etcd:3.5'}\n    router: {image: 'example.com/haproxy:3.0'}";
 const PATRONI: &str = "`home/patroni/main/roll.sh`";
 
 /// Renders the blueprint, makes the edits, and checks the report.
@@ -61,9 +65,7 @@ fn removing_two_members_at_once_is_worse_than_removing_one() {
 
 #[test]
 fn render_refuses_another_size_of_etcd() {
-    let etcd =
-        "{kind: etcd, members: 3, image: 'example.com/etcd:3.5'}\n    router: {image: 'example.com/haproxy:3.0'}";
-    let shell = Shell::with_blueprint(&SAMPLE.replace("{kind: kubernetes}", etcd)).render();
+    let shell = Shell::with_blueprint(&SAMPLE.replace("{kind: kubernetes}", ETCD)).render();
     let file = "out/home/kubernetes/postgres-main-etcd.yaml";
     shell.edit("b.yaml", "etcd, members: 3", "etcd, members: 5");
 
@@ -74,4 +76,61 @@ fn render_refuses_another_size_of_etcd() {
 
     shell.run("render b.yaml -o out --move-nodes").exits(0);
     assert!(shell.read(file).contains("replicas: 5"));
+}
+
+#[test]
+fn render_refuses_another_version_or_consensus_store() {
+    let shell = Shell::with_blueprint(SAMPLE).render();
+    for (old, new, advice) in [
+        ("version: 17", "version: 18", "`postgres.main.version: 17`"),
+        ("{kind: kubernetes}", ETCD, "`postgres.main.consensus.kind: kubernetes`"),
+    ] {
+        shell.write("b.yaml", &SAMPLE.replace(old, new));
+        let refused = shell.run("render b.yaml -o out");
+        assert!(refused.err.contains(advice), "{}", refused.err);
+        refused.exits(2);
+    }
+}
+
+#[test]
+fn the_note_does_not_invite_a_harmful_apply() {
+    let edits = [("size: 2Gi", "size: 1Gi"), ("256Mi", "300Mi")];
+    expect_report(SAMPLE, &edits, "recreate", "do not deploy before");
+}
+
+#[test]
+fn accepting_an_unrated_image_does_not_hide_its_restart() {
+    let shell = Shell::with_blueprint(&SAMPLE.replace("redis:8.0", "redis:7.2")).render();
+    shell.write("b.yaml", SAMPLE);
+    let accepted = "diff b.yaml --against out --accept-unrated redis-sessions.yaml --max-risk";
+    shell.run(&format!("{accepted} reload")).exits(1);
+    shell
+        .run(&format!("{accepted} brief-outage"))
+        .exits(0)
+        .prints("home/redis/sessions/roll.sh");
+}
+
+#[test]
+fn edits_on_hosts_name_their_scripts() {
+    let reshard = "after the playbook, run `home/redis/sessions/reshard.sh`";
+    expect_report(HOSTS, &[("memory: 4Gi", "memory: 8Gi")], "rolling-restart", reshard);
+
+    let replaced = [("redis-4:", "redis-7:"), ("10.0.1.22", "10.0.1.23")];
+    expect_report(HOSTS, &replaced, "failover", "reshard.sh --remove 10.0.1.22:6379`");
+}
+
+#[test]
+fn the_regions_come_in_the_order_that_a_limit_needs() {
+    let shell = Shell::with_blueprint(REGIONS).render();
+    for (limit, expected) in [(128, ["west", "east"]), (32, ["east", "west"])] {
+        let edit = format!("postgres: {{main: {{parameters: {{max_locks_per_transaction: {limit}}}}}}}");
+        shell.write(
+            "limit.yaml",
+            &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{edit}\n"),
+        );
+        let run = shell.run("diff b.yaml limit.yaml --against out --format json");
+        let notes = serde_json::from_str::<Value>(&run.out).unwrap()["notes"].to_string();
+        let [first, second] = expected.map(|region| notes.find(&format!("{region}/patroni/main/roll.sh")).unwrap());
+        assert!(first < second, "{notes}");
+    }
 }

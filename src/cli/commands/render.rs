@@ -11,7 +11,7 @@ use crate::cli::args::{FindingsFormat, Render};
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure};
 use crate::diff::Masks;
-use crate::diff::etcd_members::{self, EtcdResize};
+use crate::diff::fixed_fields::{self, FixedFieldEdit};
 use crate::diff::moves::{MOVE_HARM, RedisMoves};
 use crate::document::NodeKind;
 use crate::env::Os;
@@ -152,7 +152,7 @@ fn render_tree(
         );
     }
     let review = |former: FormerOutput<'_>| {
-        review_etcd(args, blueprint, &set, &former)?;
+        review_fixed_fields(args, blueprint, &set, &former)?;
         review_moves(args, blueprint, &set, &former, output)
     };
     let (outcome, before) = write::write_reviewed(&Os, &root, &request, &history, epoch, review)
@@ -180,8 +180,8 @@ fn render_tree(
     Ok(ExitStatus::Ok)
 }
 
-/// Refuses output in which an existing etcd has another number of pods.
-fn review_etcd(
+/// Refuses output that an existing Patroni cluster cannot follow.
+fn review_fixed_fields(
     args: &Render,
     blueprint: &Blueprint,
     set: &ArtifactSet,
@@ -191,20 +191,21 @@ fn review_etcd(
     if args.move_nodes || is_recovery {
         return Ok(());
     }
-    let resize = etcd_members::find_resize(blueprint, set, |path| former.replaced_texts(path));
-    let Some(EtcdResize { cluster, before, after }) = resize else {
+    let Some(edit) = fixed_fields::find_edit(blueprint, set, |path| former.replaced_texts(path)) else {
         return Ok(());
     };
 
+    let FixedFieldEdit {
+        field,
+        before,
+        after,
+        harm,
+    } = edit;
     Err(EpochWriteError::Refused {
-        why: format!(
-            "this edit would scale the etcd of postgres.{cluster} from {before} to {after} pods\nnote: etcd does not \
-             follow its pods. Added pods do not join and can form a second etcd, and removed pods still count \
-             towards the quorum."
-        ),
+        why: format!("a running cluster cannot change `{field}` from {before} to {after}\nnote: {harm}"),
         fix: format!(
-            "set `postgres.{cluster}.consensus.members: {before}`. If this etcd was never deployed, or `etcdctl \
-             member list` shows {after} members, pass --move-nodes instead."
+            "set `{field}: {before}`. If this cluster was never deployed, or already runs with {after}, pass \
+             --move-nodes instead."
         ),
     })
 }

@@ -36,7 +36,7 @@ const ROLES: [(ScriptRole, &str); 5] = [
     (
         ScriptRole::ByHand,
         "cloudnative-pg/move machines/pack patroni/hosts/hold patroni/hosts/hold-clients \
-         patroni/hosts/restart patroni/kubernetes/roll \
+         patroni/hosts/restart patroni/kubernetes/look patroni/kubernetes/roll \
          patroni/hosts/promote patroni/hosts/recover patroni/hosts/start-over patroni/hosts/upgrade-major \
          patroni/kubernetes/recover patroni/kubernetes/switchover patroni/login patroni/subscriber redis/restore \
          redis/roll redis/secrets redis/sentinel/restore \
@@ -160,12 +160,12 @@ fn rate_value(role: ScriptRole, edit: &SettingEdit<'_>) -> Option<RiskRating> {
     })
 }
 
-/// The pairs `NAME SECRET/KEY` among the words of secrets.sh.
+/// The pairs `NAME SECRET/KEY` among the words of secrets.sh. A host's certificate has such a name too.
 fn secret_sources(words: Option<&Value>) -> BTreeSet<(&str, &str)> {
     let words: Vec<&str> = list_items(words).iter().filter_map(Value::as_str).collect();
     words
         .windows(2)
-        .filter(|pair| pair[1].matches('/').count() == 1)
+        .filter(|pair| pair[1].matches('/').count() == 1 && pair[0] != "certificate")
         .map(|pair| (pair[0], pair[1]))
         .collect()
 }

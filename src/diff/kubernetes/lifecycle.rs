@@ -8,7 +8,7 @@ use super::cloudnative::archives::rate_expected_refusal;
 use super::compare::{CompareSettings, compare_object};
 use super::owners::{GITOPS, Owners};
 use super::subject::{RiskSubject, StorePart};
-use super::workloads::restart_rating;
+use super::workloads::{restart_rating, roll_script};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating};
 use crate::state::HAGEN;
 
@@ -17,11 +17,14 @@ pub(super) fn rejected_change(subject: RiskSubject<'_>, why: &str) -> Change {
     let advice = if subject.kind == "Cluster" {
         "fix the reported problem, which may be a field that another field manager keeps; do not delete the Cluster, \
          because that deletes its volumes"
-    } else if subject.holds_data() {
-        "expect this for a larger volume, which roll.sh then grows, and fix any other problem; do not delete the \
-         StatefulSet, because that stops all its pods"
+            .to_owned()
+    } else if let Some(script) = roll_script(subject).filter(|_| subject.holds_data()) {
+        format!(
+            "expect this for a larger volume, which `{script}` then grows, and fix any other problem; do not delete \
+             the StatefulSet, because that stops all its pods"
+        )
     } else {
-        "fix the reported problem; if the field is immutable, delete the object and apply it again"
+        "fix the reported problem; if the field is immutable, delete the object and apply it again".to_owned()
     };
     // Nothing running is affected, but the rollout will fail, so no gate may pass it.
     let rating = RiskRating::new(Risk::Recreate, format!("the API server refuses this object: {why}")).by(advice);
@@ -33,6 +36,16 @@ pub(super) fn rejected_change(subject: RiskSubject<'_>, why: &str) -> Change {
         owner: None,
         graded: rate_expected_refusal(why).unwrap_or(rating),
     }
+}
+
+/// The restart of a datastore whose pods have only unrated changes. Accepting those does not spare the restart.
+pub(super) fn unrated_restart(subject: RiskSubject<'_>, changes: &[Change]) -> Option<Change> {
+    let in_template: Vec<&Change> = changes
+        .iter()
+        .filter(|change| change.at.starts_with("spec.template.") && !matches!(change.what, ChangeKind::Foreign(_)))
+        .collect();
+    let is_unrated = !in_template.is_empty() && in_template.iter().all(|change| !change.graded.is_rated());
+    (is_unrated && subject.holds_data() && subject.on_delete).then(|| Change::of_pod_template(restart_rating(subject)))
 }
 
 /// Whether the object is a datastore's Job that has completed. Such a Job gets a new name with each change to its

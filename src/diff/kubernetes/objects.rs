@@ -122,6 +122,7 @@ impl RegionSides<'_> {
             if let Some(old) = old {
                 cloudnative::add_split_advice(new, &mut changes);
                 self.rate_stranded_pods(old, new, &shown, &mut changes);
+                changes.extend(lifecycle::unrated_restart(RiskSubject::of(new), &changes));
                 let sides = redirects::ClusterSides {
                     blueprint: self.blueprint,
                     old,

@@ -138,24 +138,30 @@ fn rate_member_count(old: u64, new: u64) -> RiskRating {
     ))
 }
 
-/// Rates a larger volume of a datastore that has a roll.sh.
-fn rate_grown_volume(field: &ChangedField<'_>) -> Option<RiskRating> {
-    let changes_pods = ["template", "replicas"]
-        .iter()
-        .any(|key| field.old["spec"][key] != field.new["spec"][key]);
-    let command = match field.subject.part? {
-        StorePart::Postgres | StorePart::Etcd if changes_pods => format!("{PATRONI_ROLL} --apply {KUSTOMIZATION}"),
-        StorePart::Postgres | StorePart::Etcd => PATRONI_ROLL.to_owned(),
-        StorePart::Redis if changes_pods => format!("{REDIS_ROLL} --apply {KUSTOMIZATION}"),
-        StorePart::Redis => REDIS_ROLL.to_owned(),
+/// The placeholder of the script that grows the volumes of this object.
+pub(super) fn roll_script(subject: RiskSubject<'_>) -> Option<&'static str> {
+    match subject.part? {
+        StorePart::Postgres | StorePart::Etcd => Some(PATRONI_ROLL),
+        StorePart::Redis => Some(REDIS_ROLL),
         StorePart::Proxy
         | StorePart::Backup
         | StorePart::Snapshot
         | StorePart::RestoreTest
         | StorePart::Upkeep
-        | StorePart::Settings => {
-            return None;
-        }
+        | StorePart::Settings => None,
+    }
+}
+
+/// Rates a larger volume of a datastore that has a roll.sh.
+fn rate_grown_volume(field: &ChangedField<'_>) -> Option<RiskRating> {
+    let changes_pods = ["template", "replicas"]
+        .iter()
+        .any(|key| field.old["spec"][key] != field.new["spec"][key]);
+    let script = roll_script(field.subject)?;
+    let command = if changes_pods {
+        format!("{script} --apply {KUSTOMIZATION}")
+    } else {
+        script.to_owned()
     };
     let rest = if changes_pods {
         ". Its other changes need a second apply, from your own kustomization if you have one"
@@ -196,7 +202,7 @@ fn shrinks_volume(field: &ChangedField<'_>) -> Option<bool> {
 
 fn shrink_rating() -> RiskRating {
     RiskRating::new(Risk::Recreate, "the change is refused, because a volume cannot shrink")
-        .by("set the deployed size in the blueprint")
+        .by("set the deployed size in the blueprint; a datastore has it in `storage.size`")
 }
 
 /// Rates the size of volumes that can be expanded in place.
