@@ -196,11 +196,12 @@ fn every_file_that_a_page_names_is_there() {
 }
 
 /// These are written into a ConfigMap or a command of another file.
-const INSIDE: [&str; 19] = [
+const INSIDE: [&str; 20] = [
     "patroni/kubernetes/haproxy.cfg.tera",
     "patroni/kubernetes/haproxy-reload.sh.tera",
     "patroni/kubernetes/haproxy-stop.sh.tera",
     "patroni/kubernetes/job-versions.sh.tera",
+    "patroni/kubernetes/look.sh.tera",
     "patroni/kubernetes/pgbackrest-job.conf.tera",
     "patroni/kubernetes/pgbackrest-member.conf.tera",
     "patroni/kubernetes/pgbackrest-repositories.conf.tera",

@@ -25,16 +25,16 @@ fn in_order(text: &str, parts: &[&str]) {
 
 #[test]
 fn a_planned_change_hands_over_while_the_pool_holds_its_clients() {
-    let step = "Then hand over to one of them: `";
-    in_order(
-        &Shell::with_blueprint(MINIMAL).render().read("out/README.md"),
-        &[&format!("{step}./home/patroni/main/switchover.sh`")],
-    );
+    let pooled = Shell::with_blueprint(MINIMAL).render();
+    in_order(&pooled.read("out/README.md"), &["home/patroni/main/roll.sh`"]);
+    in_order(&pooled.read("out/home/patroni/main/roll.sh"), &["/switchover.sh"]);
+
+    // A pool in session mode cannot hold its clients.
     let sessions = MINIMAL.replace("pool: {image", "pool: {mode: session, image");
-    in_order(
-        &Shell::with_blueprint(&sessions).render().read("out/README.md"),
-        &[&format!("{step}kubectl")],
-    );
+    let script = Shell::with_blueprint(&sessions)
+        .render()
+        .read("out/home/patroni/main/roll.sh");
+    assert!(script.contains("switchover --leader") && !script.contains("/switchover.sh"));
 }
 
 #[test]

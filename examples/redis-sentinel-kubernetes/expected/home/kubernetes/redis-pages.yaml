@@ -90,7 +90,7 @@ data:
     #   probe.sh outlive    returns when the node has stopped, so that its sentinel can vote until then
     #   probe.sh role       prints master or slave
     #   probe.sh primary    prints the primary that the sentinel in this pod names
-    #   probe.sh synced     ready, primary or in sync, and the sentinel answers; roll.sh waits for this
+    #   probe.sh synced     ready, primary or in sync, and the sentinel reaches all its peers; roll.sh waits for this
     #   probe.sh renew      makes the node load each renewed certificate
     #   probe.sh renew PID SLOT SLOTS      restarts the sentinel PID after a renewal, in its own ten-second slot
     set -eu
@@ -203,6 +203,11 @@ data:
       ;;
     synced)
       watches || exit 1
+      # A sentinel reaches a restarted pod only when DNS has its new address. Until then, the primary could not hand over.
+      for peers in replicas sentinels; do
+        at=26379 known sentinel "$peers" pages |
+          awk 'previous == "last-ok-ping-reply" && $0 > 3000 { exit 1 } { previous = $0 }' || exit 1
+      done
       known info replication | awk -F: '
         $1 == "role" { role = $2 } $1 == "master_link_status" { link = $2 }
         END { exit !(role == "master" || link == "up") }' && exit 0

@@ -13,6 +13,7 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    kustomize.toolkit.fluxcd.io/substitute: disabled
 data:
   look.sh: |
     #!/bin/bash
@@ -21,19 +22,51 @@ data:
     umask 077
     data=/restore/data
     trap 'exit 0' TERM
+
+    # A server that accepts reads pauses its replay where the primary raised a limit such as max_connections (F-PG-20). That looks
+    # like the pause at the target, but the control file then has the higher value. So the copy restarts with that value.
+    declare -A copy_limits=()
+
+    # raise_copy_limits BIN DATA: raises `copy_limits` to the values in the control file. Fails if none has risen.
+    raise_copy_limits() {
+        local name value status=1
+        while read -r name value; do
+            [ "$value" -gt "${copy_limits[$name]:--1}" ] || continue
+            copy_limits[$name]=$value
+            status=0
+        done < <(LC_ALL=C "$1/pg_controldata" -D "$2" | sed -n 's/xact/transaction/; s/^\(max_[a-z_]*\) setting:/\1/p')
+        return "$status"
+    }
+
+    # replay_copy BIN DATA LOG OPTIONS CLIENT...: starts a restored copy, and waits for its replay. CLIENT runs the query that follows it.
+    # Sets `state` to "target" or "end". Fails if the server stops before that.
+    replay_copy() {
+        local name options
+        local query="SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'end' WHEN pg_is_wal_replay_paused() THEN 'target' END"
+        state=
+        while raise_copy_limits "$1" "$2"; do
+            if "$1/pg_ctl" --pgdata="$2" status >/dev/null; then "$1/pg_ctl" --pgdata="$2" --wait --timeout=3600 stop || return 1; fi
+            options=$4
+            for name in "${!copy_limits[@]}"; do options+=" -c $name=${copy_limits[$name]}"; done
+            state=
+            # Before PostgreSQL 14, a limit that is too low stops the server instead.
+            "$1/pg_ctl" --pgdata="$2" --wait --timeout=86400 --log="$3" --options="$options" start || continue
+            until state=$("${@:5}" "$query") && [ -n "$state" ]; do
+                "$1/pg_ctl" --pgdata="$2" status >/dev/null || break
+                sleep 1
+            done
+        done
+        [ -n "$state" ]
+    }
+
     mkdir -p "$data"
     pgbackrest --stanza="$STANZA" --archive-mode=off restore
     # The copy has the passwords of the target time. Allow only this account, through a socket in the pod.
     echo 'local all all trust' >/tmp/hba
     # Override the primary's restored settings: no TCP port, no archiving, little memory, no synchronous standby.
-    "$BIN/pg_ctl" --pgdata="$data" --wait --timeout=86400 --log=/restore/log \
-        --options="-p 5432 -c listen_addresses='' -c unix_socket_directories=/tmp -c archive_mode=off -c max_logical_replication_workers=0 -c cron.launch_active_jobs=off -c ssl=off -c hba_file=/tmp/hba -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off" \
-        start || { tail -n 20 /restore/log >&2; exit 1; }
+    options="-p 5432 -c listen_addresses='' -c unix_socket_directories=/tmp -c archive_mode=off -c max_logical_replication_workers=0 -c cron.launch_active_jobs=off -c ssl=off -c hba_file=/tmp/hba -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off"
     ask() { psql --no-psqlrc --host=/tmp --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$1"; }
-    until state=$(ask "SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'end' WHEN pg_is_wal_replay_paused() THEN 'target' END") && [ -n "$state" ]; do
-        "$BIN/pg_ctl" --pgdata="$data" status >/dev/null || { tail -n 20 /restore/log >&2; exit 1; }
-        sleep 1
-    done
+    replay_copy "$BIN" "$data" /restore/log "$options" ask || { tail -n 20 /restore/log >&2; exit 1; }
     last=$(ask "SELECT coalesce(pg_last_xact_replay_timestamp()::text, 'none after the backup')")
     echo "at the $state; the last transaction in it: $last" | tee /tmp/there
     while "$BIN/pg_ctl" --pgdata="$data" status >/dev/null; do

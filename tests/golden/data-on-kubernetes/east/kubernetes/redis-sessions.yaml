@@ -1490,7 +1490,9 @@ data:
     }
     # Once the node is stopped, keep failover blocked even on an error: an empty replica that took over would wipe the data.
     release=no
+    is_appending=yes
     at_exit() {
+      [ "$is_appending" = yes ] || on "$node" config set appendonly yes >/dev/null || say "$node: appendonly could not be set again" >&2
       if [ "$release" = yes ]; then hold no || true; fi
       stop_helper
       [ -z "$scratch" ] || rm -rf "$scratch"
@@ -1586,6 +1588,10 @@ data:
     cp "$file" "$data/appendonlydir.new/appendonly.aof.1.base.rdb"
     echo 'file appendonly.aof.1.base.rdb seq 1 type b' >"$data/appendonlydir.new/appendonly.aof.manifest"
     [ "$(id -u)" != 0 ] || chown -R --reference="$data" "$data/appendonlydir.new"
+    # The running server must not write to the new directory. It would replace the manifest after a rewrite, and since Redis 8
+    # also when it stops.
+    is_appending=no
+    on "$node" config set appendonly no >/dev/null || fail "$node does not close its append-only file; its files are as they were"
     [ ! -d "$data/appendonlydir" ] || mv "$data/appendonlydir" "$data/appendonlydir.$stamp"
     mv "$data/appendonlydir.new" "$data/appendonlydir"
     # In a container, this script ends with the node and cannot clean up later.
@@ -1600,6 +1606,7 @@ data:
       release=yes
       fail "$node does not stop ($(cat "$work/said")); its files are as they were"
     fi
+    is_appending=yes
     say "$node is stopped; waiting for its supervisor, or you, to start it again"
     finish
     say "the previous files: $data/*.$stamp"

@@ -437,11 +437,19 @@ restart() {
   await "$1 runs" probe "$1" live
 }
 
+# has_append_only_file NODE: a node that restarts with that file newly switched on would start empty, so it writes the file first.
+has_append_only_file() {
+  # shellcheck disable=SC2016  # the pod expands the command
+  k exec "$1-0" -c redis -- sh -c 'REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password) timeout 3 redis-cli -p 6379 --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key config set appendonly yes && REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password) timeout 3 redis-cli -p 6379 --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key info persistence' |
+    awk '/^(aof_enabled:1|aof_rewrite_in_progress:0|aof_rewrite_scheduled:0|aof_last_bgrewrite_status:ok)/ { met++ } END { exit met != 4 }'
+}
+
 # restart_outdated: restarts the replicas before the primaries, and each node only while all nodes are in sync.
 restart_outdated() {
   replicas=
   primaries=
   for node in $outdated; do
+    await "$node has written its append-only file" has_append_only_file "$node"
     if [ "$(probe "$node" role)" = master ]; then primaries="$primaries $node"; else replicas="$replicas $node"; fi
   done
   for node in $replicas $primaries; do

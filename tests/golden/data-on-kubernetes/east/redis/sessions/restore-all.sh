@@ -112,7 +112,10 @@ for node in $primaries; do
 
   deadline=$(($(date +%s) + 600))
   until [ "$(restarts "$node")" != "$before" ] && inside "$node" sh /scripts/probe.sh live 2>/dev/null; do
-    [ "$(date +%s)" -lt "$deadline" ] || stop 1 "$node has not restarted, and its replicas may not take over: $said"
+    if [ "$(date +%s)" -ge "$deadline" ] || [ "$(restarts "$node")" -gt $((before + 2)) ]; then
+      k logs "$node-0" -c redis --tail=5 >&2 || true
+      stop 1 "$node has not restarted, and its replicas may not take over: $said"
+    fi
     sleep 2
   done
   inside "$node" sh /scripts/restore.sh --finish "$node" "$copy"

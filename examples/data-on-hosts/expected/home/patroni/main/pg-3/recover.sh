@@ -331,6 +331,42 @@ unreached() {
     esac
 }
 
+# A server that accepts reads pauses its replay where the primary raised a limit such as max_connections (F-PG-20). That looks
+# like the pause at the target, but the control file then has the higher value. So the copy restarts with that value.
+declare -A copy_limits=()
+
+# raise_copy_limits BIN DATA: raises `copy_limits` to the values in the control file. Fails if none has risen.
+raise_copy_limits() {
+    local name value status=1
+    while read -r name value; do
+        [ "$value" -gt "${copy_limits[$name]:--1}" ] || continue
+        copy_limits[$name]=$value
+        status=0
+    done < <(LC_ALL=C "$1/pg_controldata" -D "$2" | sed -n 's/xact/transaction/; s/^\(max_[a-z_]*\) setting:/\1/p')
+    return "$status"
+}
+
+# replay_copy BIN DATA LOG OPTIONS CLIENT...: starts a restored copy, and waits for its replay. CLIENT runs the query that follows it.
+# Sets `state` to "target" or "end". Fails if the server stops before that.
+replay_copy() {
+    local name options
+    local query="SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'end' WHEN pg_is_wal_replay_paused() THEN 'target' END"
+    state=
+    while raise_copy_limits "$1" "$2"; do
+        if "$1/pg_ctl" --pgdata="$2" status >/dev/null; then "$1/pg_ctl" --pgdata="$2" --wait --timeout=3600 stop || return 1; fi
+        options=$4
+        for name in "${!copy_limits[@]}"; do options+=" -c $name=${copy_limits[$name]}"; done
+        state=
+        # Before PostgreSQL 14, a limit that is too low stops the server instead.
+        "$1/pg_ctl" --pgdata="$2" --wait --timeout=86400 --log="$3" --options="$options" start || continue
+        until state=$("${@:5}" "$query") && [ -n "$state" ]; do
+            "$1/pg_ctl" --pgdata="$2" status >/dev/null || break
+            sleep 1
+        done
+    done
+    [ -n "$state" ]
+}
+
 end_look() {
     if [ -f "$look/postmaster.pid" ]; then
         "$bin/pg_ctl" --pgdata="$look" --mode=immediate --wait stop >/dev/null || true
@@ -373,7 +409,7 @@ checked() {
 }
 
 look() {
-    local pause=() state
+    local pause=() options state
     [ "$target" = latest ] || pause=(PGBACKREST_TARGET_ACTION=pause)
     temporary=$(mktemp)
     trap 'rm -f -- "$temporary"' EXIT
@@ -393,21 +429,12 @@ look() {
     # Remap tablespaces too, because the running member uses their original paths.
     env "${from[@]}" "${restore[@]}" "${pause[@]}" "${pgbackrest[@]}" --pg1-path="$look" --tablespace-map-all="$look.tablespaces" --archive-mode=off restore
     # Override the primary's restored settings: no TCP port, no archiving, little memory, no synchronous standby, a private socket.
-    if ! "$bin/pg_ctl" --pgdata="$look" --wait --timeout=86400 --log="$look_socket/log" \
-        --options="-p $port -c listen_addresses='' -c unix_socket_directories='$look_socket' -c archive_mode=off -c max_logical_replication_workers=0 -c ssl=off -c hba_file='$look_socket/hba' -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off" start; then
+    options="-p $port -c listen_addresses='' -c unix_socket_directories='$look_socket' -c archive_mode=off -c max_logical_replication_workers=0 -c ssl=off -c hba_file='$look_socket/hba' -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off"
+    if ! replay_copy "$bin" "$look" "$look_socket/log" "$options" ask "$look_socket"; then
         tail -n 20 -- "$look_socket/log" >&2
         unreached "$(cat -- "$look_socket/log")"
-        fail 'PostgreSQL does not start: its log is above'
+        fail 'PostgreSQL ended: its log is above'
     fi
-    while true; do
-        state=$(ask "$look_socket" "SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'end' WHEN pg_is_wal_replay_paused() THEN 'target' END") || {
-            tail -n 20 -- "$look_socket/log" >&2
-            unreached "$(cat -- "$look_socket/log")"
-            fail 'PostgreSQL ended: its log is above'
-        }
-        [ -z "$state" ] || break
-        sleep 1
-    done
     say "at the $state; the last transaction in it: $(ask "$look_socket" "SELECT coalesce(pg_last_xact_replay_timestamp()::text, 'none after the backup')")"
     say "read it:  $bin/psql --host=$look_socket --port=$port --username=$user --dbname=DATABASE"
     say "one table: $bin/pg_dump --host=$look_socket --port=$port --username=$user --table=TABLE DATABASE"
