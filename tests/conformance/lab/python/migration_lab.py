@@ -27,7 +27,21 @@ def has_version_18(container):
     return "/postgresql:18" in container["image"]
 
 
-class Machines(OperatorMachines):
+class MachinesWithVersion18(OperatorMachines):
+    def image(self, pod, container):
+        lines = super().image(pod, container)
+        if has_version_18(container):
+            return [*lines, f"mkdir -p .{postgresql_18()}", f"mount --bind {postgresql_18()} .{postgresql_18()}"]
+        return lines
+
+    def environment(self, pod, container):
+        found = super().environment(pod, container)
+        if has_version_18(container):
+            found["PATH"] = f"{postgresql_18()}/bin:{found['PATH']}"
+        return found
+
+
+class Machines(MachinesWithVersion18):
     """All pods of the service append to the file `writes`. `commands` has every command that was executed in a container."""
 
     def __init__(self, *arguments):
@@ -47,8 +61,6 @@ class Machines(OperatorMachines):
 
     def image(self, pod, container):
         lines = [*super().image(pod, container), f"mount -t overlay -o lowerdir={self.locales}:/usr/lib/locale overlay usr/lib/locale"]
-        if has_version_18(container):
-            lines += [f"mkdir -p .{postgresql_18()}", f"mount --bind {postgresql_18()} .{postgresql_18()}"]
         if not is_operated(pod):
             user = pod["spec"]["securityContext"]["runAsUser"]
             lines += [f"echo 'lab:x:{user}:{user}::/tmp:/bin/sh' > etc/passwd", "mkdir -p opt var/log",
@@ -63,10 +75,7 @@ class Machines(OperatorMachines):
         for source in container.get("envFrom", []):
             data = self.api.get(f"/api/v1/namespaces/{SYSTEM}/configmaps/{source['configMapRef']['name']}")["data"]
             variables += [{"name": name, "value": value} for name, value in data.items()]
-        found = super().environment(pod, container | {"env": variables + container.get("env", [])})
-        if has_version_18(container):
-            found["PATH"] = f"{postgresql_18()}/bin:{found['PATH']}"
-        return found
+        return super().environment(pod, container | {"env": variables + container.get("env", [])})
 
     def enter(self, name, command, given=None):
         self.commands.add(" ".join(command))
