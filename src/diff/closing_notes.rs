@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::finishing::host_script;
+use super::finishing::{OVERWRITE_SETTINGS, host_script};
 use super::{Change, ChangeKind, Difference, Risk, standby_limits};
 use crate::blueprint::{Blueprint, Postgres, Redis, Region};
 use crate::document::Path;
@@ -99,6 +99,8 @@ impl<'a> FinishingScript<'a> {
             .clone()
             .flat_map(|difference| &difference.changes)
             .filter_map(|change| self.advised_options(change))
+            // Whether to discard a value that was set by hand is the user's choice, which the change itself explains.
+            .filter(|options| !options.contains(OVERWRITE_SETTINGS))
             .collect();
         if options.is_empty() {
             return None;
@@ -113,14 +115,27 @@ impl<'a> FinishingScript<'a> {
                 self.datastore, self.region
             ),
         };
-        let mut own = nearby.filter(|difference| difference.origin.is_some());
-        match own.find(|difference| difference.changes.iter().any(|change| self.leaves_danger(change))) {
-            Some(danger) => Some(format!(
-                "do not deploy before you have followed the advice for {}, which no script does for you; then, {step}",
-                danger.subject
-            )),
-            None => Some(step),
+        let own = nearby.filter(|difference| difference.origin.is_some());
+        Some(match self.precaution(own) {
+            Some(precaution) => format!("{precaution}; then, {step}"),
+            None => step,
+        })
+    }
+
+    /// What to do first, if the datastore has a change that this script does not make safe.
+    fn precaution<'d>(&self, differences: impl Iterator<Item = &'d Difference>) -> Option<String> {
+        let mut review = None;
+        for Difference { subject, changes, .. } in differences {
+            for change in changes.iter().filter(|change| self.leaves_danger(change)) {
+                if change.graded.is_rated() {
+                    return Some(format!(
+                        "do not deploy before you have followed the advice for {subject}, which no script does for you"
+                    ));
+                }
+                review = Some(format!("first review the unrated changes of {}", self.datastore));
+            }
         }
+        review
     }
 
     /// Whether a change is dangerous or unrated, and this script is not its remedy.

@@ -9,6 +9,7 @@ use crate::render::ArtifactSet;
 
 pub(super) const PATRONI_ROLL: &str = "REGION/patroni/CLUSTER/roll.sh";
 pub(super) const REDIS_ROLL: &str = "REGION/redis/CLUSTER/roll.sh";
+pub(super) const OVERWRITE_SETTINGS: &str = "--overwrite-settings";
 pub(super) const KUSTOMIZATION: &str = "REGION/kubernetes";
 
 /// Completes the advice for the changes to a datastore.

@@ -5,6 +5,7 @@ use serde_json::Value;
 use super::content::parameters::is_read_at_start;
 use super::content::patroni::{rate_dynamic_setting, without_nulls};
 use super::content::settings::compare_settings;
+use super::finishing::OVERWRITE_SETTINGS;
 use super::{Change, ChangeKind, Comparison, Risk, RiskRating};
 use crate::document::{Source, plain, yaml};
 use crate::kubernetes::tree::{ObjectTree, str_or_empty};
@@ -46,7 +47,7 @@ impl RenderedPatroniConfig {
     fn overwrite_advice(&self) -> String {
         match &self.host_directory {
             Some(directory) => format!("run `sudo {directory}/settings.sh --overwrite` on a member"),
-            None => format!("run `{}/roll.sh --overwrite-settings`", self.directory),
+            None => format!("run `{}/roll.sh {OVERWRITE_SETTINGS}`", self.directory),
         }
     }
 

@@ -172,7 +172,11 @@ impl<'a> RescheduledWorkload<'a> {
         let subject = RiskSubject::of(self.new);
         if subject.part == Some(StorePart::Postgres) && subject.on_delete && pod_count(self.new) < pod_count(self.old) {
             return Some(RiskRating {
-                why: format!("{effect}; roll.sh checks the zones, and refuses to restart such a member").into(),
+                why: format!(
+                    "{effect}; roll.sh checks the zones, and refuses to restart such a member. To check them now, add \
+                     the output of `kubectl get pods,nodes -o yaml` to `--against`"
+                )
+                .into(),
                 ..restart_rating(subject)
             });
         }

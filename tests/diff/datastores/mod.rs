@@ -57,6 +57,7 @@ fn a_dynamic_setting_names_the_command_that_fits_its_cause() {
         .exits(1)
         .prints(r#"work_mem: "4MB" -> "32MB""#)
         .prints("home/patroni/main/roll.sh --overwrite-settings")
+        .lacks("note: after the apply")
         .lacks("hagen_last_applied");
 
     let mut edited = cluster;

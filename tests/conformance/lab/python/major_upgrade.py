@@ -59,12 +59,14 @@ def migrate(me):
 def check_result(me):
     restarted = me.east.writer()
     wait("the service writes again", PATIENCE, lambda: len(restarted.rows) > 10)
-    rows = {str(number) for _, number in me.writer.rows + restarted.rows}
-    missing = rows - set(me.east.sql("SELECT n FROM written", name=pages.NEXT).split())
-    expect(not missing, f"the new cluster has all {len(rows)} acknowledged rows", missing)
+    for writer in me.writer, restarted:
+        rows = {str(number) for _, number in writer.rows}
+        missing = rows - set(me.east.sql(f"SELECT n FROM written WHERE client = '{writer.title}'", name=pages.NEXT).split())
+        expect(not missing, f"the new cluster has all {len(rows)} acknowledged rows of {writer.title}", missing)
     version = me.east.sql("SHOW server_version", name=pages.NEXT)
     expect(version.startswith("18"), "it runs PostgreSQL 18", version)
-    print(me.type("hagen recover leftovers upgrade", None))
+    leftovers = me.type("hagen recover leftovers upgrade", 1).splitlines()[:-1]
+    expect(all(line.startswith("deployment/postgres-main-") for line in leftovers), "only the old cluster refers to itself", leftovers)
 
 
 PARTS = [operated.create, operated.write, add_cluster, migrate, check_result]

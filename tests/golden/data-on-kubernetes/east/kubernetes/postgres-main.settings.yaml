@@ -449,7 +449,7 @@ data:
         status = call(config, f"{scheme}://{config['restapi']['connect_address']}/patroni")
         if status.get("pending_restart"):
             names = ", ".join(status.get("pending_restart_reason", ["a parameter"]))
-            print(f"note: {config['name']} needs a restart for {names}. Follow upgrades.md of the cluster")
+            print(f"note: {config['name']} needs a restart for {names}. Run restart.sh, which is beside patroni.yml, on one member")
 
 
     def read_config() -> Document:
@@ -553,7 +553,7 @@ spec:
         hagen.dev/region: east
       annotations:
         # A change replaces the pod, because the kubelet takes a minute or more to update a mounted ConfigMap.
-        hagen.dev/config-digest: fb3bf01de5357f4b
+        hagen.dev/config-digest: d32296d5ccfac383
     spec:
       serviceAccountName: postgres-main.settings
       automountServiceAccountToken: false

@@ -414,7 +414,7 @@ def await_reload(config: Document) -> None:
     status = call(config, f"{scheme}://{config['restapi']['connect_address']}/patroni")
     if status.get("pending_restart"):
         names = ", ".join(status.get("pending_restart_reason", ["a parameter"]))
-        print(f"note: {config['name']} needs a restart for {names}. Follow upgrades.md of the cluster")
+        print(f"note: {config['name']} needs a restart for {names}. Run restart.sh, which is beside patroni.yml, on one member")
 
 
 def read_config() -> Document:
