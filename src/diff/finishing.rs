@@ -29,7 +29,7 @@ pub(super) fn name_scripts(blueprint: &Blueprint, set: &ArtifactSet, difference:
                 advise_roll(cluster, change);
                 fill_in(change, PATRONI_ROLL, &script);
             } else if let Some(script) = host_script(blueprint, cluster, region) {
-                rate_sender_limit(change);
+                defer_sender_limit(change);
                 fill_in(change, PATRONI_ROLL, &format!("sudo {script}"));
             }
         }
@@ -56,10 +56,12 @@ fn advise_redis(redis: &Redis, region: &str, subject: &str, change: &mut Change)
     fill_in(change, REDIS_ROLL, &format!("{directory}/roll.sh"));
 }
 
-fn rate_sender_limit(change: &mut Change) {
+/// A new host needs no script, so nothing forces the restart for a limit that is still high enough.
+fn defer_sender_limit(change: &mut Change) {
     if is_sender_limit(change) && change.graded.risk < Risk::BriefOutage {
-        change.graded.risk = Risk::BriefOutage;
-        change.graded.why = "the old limit applies until the members restart, which interrupts writes once".into();
+        change.graded.set_how(
+            "the restart can wait for your next maintenance; until then, `hagen diff --live` reports and rates it",
+        );
     }
 }
 
@@ -68,8 +70,10 @@ fn advise_roll(cluster: &Postgres, change: &mut Change) {
         return;
     }
 
-    rate_sender_limit(change);
-    if is_local_setting(change) && change.graded.risk == Risk::Reload {
+    if is_sender_limit(change) && change.graded.risk < Risk::BriefOutage {
+        change.graded.risk = Risk::BriefOutage;
+        change.graded.why = "the old limit applies until the members restart, which needs one switchover".into();
+    } else if is_local_setting(change) && change.graded.risk == Risk::Reload {
         let advice = format!("after the apply, run `{PATRONI_ROLL}`, which reloads the file");
         change.graded.set_how(advice);
     }
@@ -87,7 +91,7 @@ fn can_spare_a_member(cluster: &Postgres) -> bool {
     cluster.spec.member_count() > 1 + u32::from(is_strict)
 }
 
-/// A cluster can work with the old values of these limits, but the script finishes every pending restart.
+/// A cluster can work with the old values of these limits, but roll.sh finishes every pending restart.
 fn is_sender_limit(change: &Change) -> bool {
     let parameter = change.at.split_once("postgresql.parameters.");
     matches!(parameter, Some((_, "max_wal_senders" | "max_replication_slots")))
