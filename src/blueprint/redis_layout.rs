@@ -100,7 +100,7 @@ impl JsonSchema for LayoutEntry {
         json_schema!({
             "type": "string",
             "pattern": "^((0|[1-9][0-9]{0,5})@[A-Za-z0-9][-A-Za-z0-9_.]*|[a-z][-a-z0-9]*)$",
-            "examples": ["3@zone-b", "redis-1"],
+            "examples": ["0@us-east-1a", "redis-1"],
         })
     }
 }
