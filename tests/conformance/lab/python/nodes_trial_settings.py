@@ -80,6 +80,14 @@ def rejected_value(system: System) -> None:
     system.wait_until_ready()
 
 
+def restart_with_etcd(system: System) -> None:
+    edit(system, "image: 'registry.example.com/postgres-patroni:17-2', parameters: {shared_buffers: 96MB}")
+    system.apply()
+    system.run("out/home/patroni/main/roll.sh")
+    await_value(system, "shared_buffers", "96MB")
+    system.hagen("diff", "--live", "kubernetes,patroni")
+
+
 def other_major_version(system: System) -> None:
     leader = system.leader()["metadata"]["name"]
     [replica] = [pod for pod in MEMBERS if pod != leader]
@@ -108,4 +116,5 @@ def trial(system: System) -> None:
     there_and_back(system)
     rejected_value(system)
     expect(start_times(system) == before, "no member has restarted")
+    restart_with_etcd(system)
     other_major_version(system)

@@ -654,11 +654,26 @@ replace_pod() {
     k delete pod "$1" --timeout="${timeout}s" >/dev/null || fail "cannot delete the pod $1"
 }
 
+# has_current_address POD: the leader and the routers reach a member by name, and DNS may cache the address of its former pod.
+# Each DNS server has its own cache, so this asks several times.
+has_current_address() {
+    local found host address
+    local lookup='import socket, sys
+for _ in range(10):
+    if sys.argv[2] not in [entry[4][0] for entry in socket.getaddrinfo(sys.argv[1], None)]:
+        sys.exit(1)'
+    obstacle='DNS does not have the address of its new pod'
+    found=$(k get pod "$1" --output='jsonpath={.spec.hostname}.{.spec.subdomain} {.status.podIP}') || return 1
+    read -r host address <<<"$found"
+    k exec "$leader" --container=patroni -- python3 -c "$lookup" "$host" "$address" 2>/dev/null
+}
+
 switch_over() {
     local candidate name
     # In the synchronous modes, Patroni hands over only to a synchronous standby.
     candidate=$(replicas_in_order | tail -n 1)
     name=${member[$candidate,name]}
+    await "the address of $candidate" has_current_address "$candidate"
     say "switching over from $leader to $candidate"
     # switchover.sh knows the rendered member names, and an outdated leader may have another: a second region adds a suffix.
     if [ "${member[$leader,name]#"$leader"}" = "${name#"$candidate"}" ]; then
