@@ -61,6 +61,8 @@ ACTIONLINT_DIR=$CACHE/actionlint-$ACTIONLINT_VERSION
 NETWORK_VENV=$CACHE/network-$(fingerprint "$LAB/network.txt")
 PIPELINES_VENV=$CACHE/pipelines-$(fingerprint "$LAB/pipelines.txt")
 # shellcheck disable=SC2034
+REDIS_CLIENTS_DIR=$CACHE/redis-clients-$NODEJS_VERSION-$(fingerprint "$LAB"/redis-clients/{package-lock.json,requirements.txt})
+# shellcheck disable=SC2034
 TERRAFORM_DIR=$CACHE/terraform-$(fingerprint - <<< "$TERRAFORM_PACKAGES")
 # shellcheck disable=SC2034
 STANDINS_DIR=$CACHE/terraform-standins-$(fingerprint "$LAB"/terraform/*)
@@ -73,12 +75,16 @@ MACHINE_DIR=$CACHE/machine-$(fingerprint "$LAB/machine-image") ANSIBLE_VENV=$CAC
 # shellcheck disable=SC2034
 NODES_DIR=$CACHE/nodes-$NODES_KUBERNETES_VERSION-$COREDNS_VERSION NODE_POLICIES_DIR=$CACHE/node-policies-$(fingerprint "$LAB"/real-nodes/policies/*)
 # shellcheck disable=SC2034
-NODE_IMAGES_DIR=$CACHE/node-images-$(fingerprint "$LAB"/real-nodes/{images,bases/*} "$ROOT"/examples/images/*/Containerfile)
+CNPG_RELEASE_DIR=$CACHE/cnpg-release-$CNPG_VERSION-$CNPG_BARMAN_VERSION
+# shellcheck disable=SC2034
+NODE_IMAGES_DIR=$CACHE/node-images-$CNPG_VERSION-$CNPG_BARMAN_VERSION-$(
+    fingerprint "$LAB"/{real-nodes/{images,bases/*},barman.txt,sources/image/database} "$ROOT"/examples/images/*/Containerfile)
 # tests/run names a run's parts in HAGEN_PARTS. The others are hidden, so a full cache behaves like a fresh one.
 for entry in controlplane:CONTROLPLANE_DIR kwok:KWOK_DIR crds:CRDS_DIR kubestate:KUBE_STATE_DIR flux:FLUX_DIR helm:HELM_DIR \
     promtool:PROMTOOL_DIR amtool:AMTOOL_DIR blackbox:BLACKBOX_DIR exporters:{EXPORTERS,PGBACKREST_EXPORTER}_DIR grafana:GRAFANA_DIR \
     cnpg:{CNPG,CNPG_BARMAN}_DIR cnpg_oldest:CNPG_OLDEST_DIR postgresql:POSTGRESQL_DIR flux_cli:FLUX_CLI_DIR \
-    nodes:{NODES,NODE_POLICIES,NODE_IMAGES}_DIR \
+    nodes:{NODES,NODE_POLICIES,NODE_IMAGES,CNPG_RELEASE}_DIR \
+    redis_clients:REDIS_CLIENTS_DIR \
     barman:BARMAN_VENV pgbouncer:PGBOUNCER_DIR valkey:VALKEY_DIR terraform:{TERRAFORM,STANDINS}_DIR \
     machine:MACHINE_DIR ansible:ANSIBLE_VENV conftest:CONFTEST_DIR pipelines:{ACTIONLINT_DIR,PIPELINES_VENV} network:NETWORK_VENV; do
     [[ -z ${HAGEN_PARTS:-} || " $HAGEN_PARTS " == *" ${entry%:*} "* ]] || printf -v "${entry#*:}" %s "/undeclared-part/${entry%:*}"

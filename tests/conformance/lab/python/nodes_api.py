@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import subprocess
 import urllib.request
 
@@ -31,6 +32,15 @@ def run(*command, given="", status=0, cwd=None):
     if result.returncode != status:
         raise Failure(f"`{' '.join(words)[:300]}` exits with {result.returncode} instead of {status}:\n{result.stdout}")
     return result.stdout
+
+
+def alias_image(image, name):
+    """Lets one of the lab's images stand in for a published one, on every node. No registry is reachable."""
+    # containerd looks up an image that has a digest without its tag.
+    reference = re.sub(r":[^:/]+@", "@", name)
+    for file in CLUSTER.glob("node*.pid"):
+        run("nsenter", "--mount", "--target", file.read_text().strip(), "ctr", "--namespace=k8s.io", "images", "tag", "--force",
+            f"registry.example.com/{image}", reference)
 
 
 def cut_power(node):

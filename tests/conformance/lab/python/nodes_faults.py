@@ -1,6 +1,5 @@
 """The lost zone and the restores that the trials on real nodes share."""
 import datetime
-import os
 import secrets
 import time
 
@@ -79,19 +78,16 @@ def restore_postgres(system, writer):
     time.sleep(2)
     delete_all(writer)
 
-    def recover(*arguments, status=0):
-        return system.run(os.environ["HAGEN"], "recover", *arguments, status=status)
-
-    recover("plan", "blueprint.yaml", "--restore", "postgres.main", "--at", target, "-o", "dr")
-    recover("run", "dr", status=1)
-    recover("approve", "dr", "decide.replace", "--because", "all rows were deleted", "--confirm", "main")
-    recover("run", "dr", status=1)
-    recover("approve", "dr", "decide.open", "--because", "the rows are back")
-    recover("run", "dr", status=1)
-    recover("commit", "dr")
+    system.recover("plan", "blueprint.yaml", "--restore", "postgres.main", "--at", target, "-o", "dr")
+    system.recover("run", "dr", status=1)
+    system.recover("approve", "dr", "decide.replace", "--because", "all rows were deleted", "--confirm", "main")
+    system.recover("run", "dr", status=1)
+    system.recover("approve", "dr", "decide.open", "--because", "the rows are back")
+    system.recover("run", "dr", status=1)
+    system.recover("commit", "dr")
     system.apply()
-    recover("approve", "dr", "git.merge", "--because", "the blueprint is committed")
-    recover("run", "dr")
+    system.recover("approve", "dr", "git.merge", "--because", "the blueprint is committed")
+    system.recover("run", "dr")
 
     system.wait_until_ready()
     writer.start(NODES[0])

@@ -18,6 +18,7 @@ from postgres import Failure, ok, say, wait
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 SAMPLE = ROOT / "examples/guides/change/blueprint.yaml"
 CLIENT = SCRIPT.with_name("client.py").read_text()
+CONNECT = "import socket, sys; socket.setdefaulttimeout(5); print(socket.socket().connect_ex((sys.argv[1], int(sys.argv[2]))) == 0)"
 # The seconds for which a trial waits for pods on a busy machine.
 PATIENCE = 480
 SERVER_SIDE = ("--server-side", "--field-manager=hagen")
@@ -73,6 +74,9 @@ class System:
     def hagen(self, command, *arguments, status=0):
         return self.run(os.environ["HAGEN"], command, self.blueprint.name, *arguments, status=status)
 
+    def recover(self, *arguments, status=0):
+        return self.run(os.environ["HAGEN"], "recover", *arguments, status=status)
+
     def kubectl(self, *arguments, given="", status=0):
         return run("kubectl", "--namespace", self.namespace, *arguments, given=given, status=status)
 
@@ -120,6 +124,10 @@ class System:
         command = 'PGPASSWORD=$PATRONI_SUPERUSER_PASSWORD psql --username=postgres --no-psqlrc --no-align --tuples-only --command="$0"'
         return self.kubectl("exec", pod, "--container=patroni", "--", "sh", "-c", command, query).strip()
 
+    def expect_connection(self, pod, host, port, allowed):
+        connected = self.kubectl("exec", pod, "--", "python3", "-c", CONNECT, host, port).strip()
+        expect(connected == str(allowed), f"{pod} {'reaches' if allowed else 'is refused at'} {host}:{port}", connected)
+
     def refuse_passwords(self, output):
         for secret in self.objects("secrets"):
             for key, encoded in secret.get("data", {}).items():
@@ -161,8 +169,11 @@ class Writer:
         return ["kubectl", "--namespace", self.system.namespace, "exec", "--stdin", self.pod, "--",
                 "python3", "-c", CLIENT, verb, engine, name.upper(), *arguments]
 
+    def choose_pod(self, node):
+        return self.system.start_client_pod(node)
+
     def start(self, node):
-        self.pod = self.system.start_client_pod(node)
+        self.pod = self.choose_pod(node)
         self.process = subprocess.Popen(self.command("write", secrets.token_hex(4)), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()

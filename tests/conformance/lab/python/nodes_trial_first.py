@@ -3,15 +3,12 @@ import nodes_faults
 from nodes_system import PATIENCE, Writer, expect
 from postgres import wait
 
-CONNECT = "import socket, sys; socket.setdefaulttimeout(5); print(socket.socket().connect_ex((sys.argv[1], int(sys.argv[2]))) == 0)"
-
 
 def check_policies(system, client):
     """The service needs only the pool. The writer has shown that the pool reaches the database."""
     primary = system.leader()["status"]["podIP"]
     for host, port, allowed in ("postgres-main-pool", 6432, True), (primary, 5432, False), (primary, 8008, False):
-        connected = system.kubectl("exec", client, "--", "python3", "-c", CONNECT, host, port).strip()
-        expect(connected == str(allowed), f"the service {'reaches' if allowed else 'is refused at'} {host}:{port}", connected)
+        system.expect_connection(client, host, port, allowed)
 
 
 def change_parameter(system):

@@ -53,6 +53,8 @@ class Redis:
         if setting("SENTINELS"):
             sentinels = [address.rsplit(":", 1) for address in setting("SENTINELS").split(",")]
             self.connection = redis.Sentinel(sentinels, sentinel_kwargs=options, **options).master_for(setting("SENTINEL_MASTER"))
+        elif setting("MODE") == "standalone":
+            self.connection = redis.Redis(host=setting("HOST"), port=int(setting("PORT")), **options)
         else:
             self.connection = redis.RedisCluster(host=setting("HOST"), port=int(setting("PORT")), **options)
 
