@@ -68,6 +68,15 @@ fn the_sources_and_their_clients_fill_the_overlay() {
 }
 
 #[test]
+fn a_variable_with_the_sources_unusual_port_follows_the_cluster() {
+    let manifests = include_str!("../conformance/lab/real-nodes/unmanaged.yaml").replace("MAIN_", "ORDERS_");
+    import(&manifests, "is proposed").assert_contains(OVERLAY, &["ORDERS_PORT: {from: postgres.main, text: '{port}'}"]);
+
+    let own_port = manifests.replace(r#"value: "5433""#, r#"value: "8080""#);
+    assert!(!import(&own_port, "is proposed").read(OVERLAY).contains("ORDERS_PORT"));
+}
+
+#[test]
 fn no_value_of_a_secret_is_written_or_guessed() {
     let secret = "---\n{apiVersion: v1, kind: Secret, metadata: {name: login}, stringData: \
                   {PGDATABASE: hunter2, QUEUE_URL: 'postgres://queue:hunter2@spilo/queue'}}";

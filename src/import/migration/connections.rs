@@ -199,8 +199,10 @@ fn add_siblings(
             continue;
         }
         if !names_database_address(name) && meaning.part != Some(ConnectionPart::Host) {
-            // A bare `PORT` may be the application's own.
-            let is_doubtful = !meaning.mentions_store && value.text.as_deref() != Some("5432");
+            // A bare `PORT` may be the application's own, unless it has the port of the source.
+            let port = value.text.as_deref().and_then(|text| text.parse::<u64>().ok());
+            let is_source_port = port.is_some_and(|port| port == 5432 || server.port == Some(port));
+            let is_doubtful = !meaning.mentions_store && !is_source_port;
             let part = meaning
                 .part
                 .filter(|part| *part != ConnectionPart::Port || !is_doubtful);
