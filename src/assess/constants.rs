@@ -87,6 +87,9 @@ constants! {
         "clients learn the new primary", "X-RD-2", "clients that look up the primary again after an error";
     REDIS_LAG = "redis-lag", Time::open_ended(Bound::Unbounded), Guess, Machine,
         "a replica may lag by any amount", "X-RD-4", "";
+    REDIS_START = "redis-start", Time::new(0, 15_000, 30_000), Guess, Machine,
+        "the only server starts again and loads its data", "X-RD-20",
+        "a standalone Redis; with a volume, 1 s more for each 50 MiB";
     REDIS_SNAPSHOT = "redis-snapshot", Time::new(1_000, 10_000, 60_000), Guess, Machine,
         "a snapshot is written and uploaded", "X-PG-2", "";
     REDIS_RESTORE = "redis-restore", Time::new(60_000, 180_000, 600_000), Guess, People,

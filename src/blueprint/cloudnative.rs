@@ -42,7 +42,8 @@ pub(crate) const MEMORY: Bytes = Bytes::new(1 << 30);
 
 /// The PgBouncer of operators 1.30.2 and 1.31.0 (F-CN-120).
 const POOL_IMAGE: &str = "ghcr.io/cloudnative-pg/pgbouncer:1.26.1";
-/// The tags and digests of the project's catalog of 2026-08-17, by major version (F-CN-120).
+/// The tags and digests of the project's catalog of 2026-08-17, by major version (F-CN-120). They must
+/// never change, or an upgrade of hagen would restart every cluster without `image`.
 const IMAGES: [(u32, &str, &str); 6] = [
     (
         13,
@@ -78,7 +79,23 @@ const IMAGES: [(u32, &str, &str); 6] = [
 /// That catalog is older than PostgreSQL 19, so this is the default image of operator 1.31.0, without a digest.
 const IMAGE_19: &str = "ghcr.io/cloudnative-pg/postgresql:19.0-system-trixie";
 
-/// The project's own image of a major version, if hagen knows one.
+/// The current minor release of the major versions whose default is outdated (F-CN-120).
+const CURRENT_RELEASES: [(u32, u32); 4] = [(15, 20), (16, 16), (17, 12), (18, 7)];
+/// The oldest major version that the operator supports (F-CN-120).
+pub(crate) const OLDEST_SUPPORTED_VERSION: u32 = 15;
+
+/// The image for a new cluster, if the operator supports its major version.
+pub(crate) fn current_image(version: u32) -> Option<String> {
+    let release = CURRENT_RELEASES.iter().find(|(major, _)| *major == version);
+    match release {
+        Some((major, minor)) => Some(format!(
+            "ghcr.io/cloudnative-pg/postgresql:{major}.{minor}-standard-trixie"
+        )),
+        None => default_image(version).filter(|_| version >= OLDEST_SUPPORTED_VERSION),
+    }
+}
+
+/// The image of a cluster that names none, if hagen knows one for its major version.
 pub(crate) fn default_image(version: u32) -> Option<String> {
     if version == 19 {
         return Some(IMAGE_19.to_owned());

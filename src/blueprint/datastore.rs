@@ -517,6 +517,10 @@ impl Redis {
     /// The stable DNS name of a node's pod. Under Sentinel it is fully qualified: that takes one DNS query instead of
     /// four, and a sentinel blocks while it waits.
     pub fn pod_host(&self, blueprint: &Blueprint, node: &str) -> String {
+        if self.spec.is_standalone() {
+            // Its Service leads to no other pod.
+            return format!("{}.{}.svc", self.object(), blueprint.namespace);
+        }
         let pod = names::pod(node, 0);
         let host = format!("{pod}.{}.{}.svc", names::redis_nodes(&self.name), blueprint.namespace);
         if self.spec.is_sentinel() {
@@ -524,6 +528,26 @@ impl Redis {
         } else {
             host
         }
+    }
+
+    /// The workload of a standalone server, as kubectl names it.
+    pub(crate) fn standalone_workload(&self) -> String {
+        let kind = if self.spec.has_volume() {
+            "statefulset"
+        } else {
+            "deployment"
+        };
+        format!("{kind}/{}", self.object())
+    }
+
+    /// An estimate of the time in which a full server saves or loads its data, at 50 MiB/s.
+    pub(crate) fn disk_transfer_time(&self) -> Duration {
+        let mebibytes = if self.spec.has_volume() {
+            self.spec.memory.mebibytes()
+        } else {
+            0
+        };
+        Duration::from_secs(mebibytes / 50)
     }
 
     /// The URL at which redis_exporter queries the sentinel in its pod.

@@ -15,6 +15,7 @@ use super::account::{AccountTargets, DestinationExtensions};
 use super::cluster_spec::KeptGroup;
 use super::probes::IndependentLiveness;
 use super::redis_layout::{RedisExtensions, ShardEntries};
+use super::redis_topology::WrittenTopologies;
 use super::unknown_settings::UnknownSettings;
 use super::unwritten_health_paths::UnwrittenHealthPaths;
 use super::{raw, schema_form};
@@ -39,6 +40,7 @@ const ADDED_FIELDS: &[&[&str]] = &[
     &["edge", "gateway", "listener"],
     &["external", "*", "region"],
     &["monitoring", "alertmanager", "existing"],
+    &["monitoring", "exporters", "defaults"],
     &["platform", "podSecurity"],
     &["platform", "workloads"],
     &["platform", "secrets", "entries"],
@@ -55,6 +57,8 @@ const ADDED_FIELDS: &[&[&str]] = &[
     &["postgres", "*", "backup", "path"],
     &["postgres", "*", "backup", "serverNames"],
     &["redis", "*", "layout"],
+    &["redis", "*", "router"],
+    &["redis", "*", "auth", "allowCommands"],
     &["stores"],
 ];
 
@@ -69,6 +73,8 @@ pub(crate) struct Extensions {
     pub independent_liveness: IndependentLiveness,
     #[serde(skip)]
     pub unwritten_health_paths: UnwrittenHealthPaths,
+    #[serde(skip)]
+    pub redis_topologies: WrittenTopologies,
     pub(crate) assessment: AssessmentExtensions,
     backup: std::collections::BTreeMap<raw::Name, DestinationExtensions>,
     /// Details of the volumes that pods mount, for `hagen assess`, by PVC name. A volume claim template or an inline
@@ -192,6 +198,7 @@ impl Extensions {
         self.remove_omitted_defaults(blueprint);
         self.account_targets.merge_into(blueprint);
         self.independent_liveness.merge_into(blueprint);
+        self.redis_topologies.merge_into(blueprint);
     }
 
     /// Under `keep: [settings]` these fields have no default. If they were printed, they would load as written.
@@ -232,12 +239,14 @@ pub(super) fn deserialize(root: &Node) -> Result<(raw::Blueprint, Extensions), T
     let mut spec = raw::Blueprint::deserialize(&released)?;
     extensions.edge.fill_released_fields(root, &mut spec.edge);
     extensions.fill_site_zones(&mut spec);
+    let redis_topologies = WrittenTopologies::complete(root, &mut spec);
     Ok((
         spec,
         Extensions {
             account_targets,
             independent_liveness,
             unwritten_health_paths: UnwrittenHealthPaths::from_tree(root),
+            redis_topologies,
             ..extensions
         },
     ))

@@ -185,7 +185,7 @@ impl Blueprint {
         all
     }
 
-    /// The images of a Redis node.
+    /// The images of a Redis node, and of its router.
     pub(crate) fn redis_images<'a>(&'a self, store: &'a Redis) -> Vec<WrittenImage<'a>> {
         let exporter = self
             .spec
@@ -195,7 +195,10 @@ impl Blueprint {
             (store.spec.image.as_ref(), path!["redis", store.name, "image"]),
             (exporter, path!["monitoring", "exporters", "redis"]),
         ];
-        written(fields.into_iter().filter(|_| store.on_kubernetes()))
+        let mut images = written(fields.into_iter().filter(|_| store.on_kubernetes()));
+        let router = self.redis_router_image(store);
+        images.extend(router.map(|image| (image, path!["redis", store.name, "router", "image"])));
+        images
     }
 
     /// Every image of every region. An image occurs once for each use.

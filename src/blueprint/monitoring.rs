@@ -1,4 +1,4 @@
-//! An Alertmanager that others configure, and services that have no metrics.
+//! An Alertmanager that others configure, the default exporters, and services that have no metrics.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -9,6 +9,16 @@ use super::{Blueprint, Service, raw};
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct MonitoringExtensions {
     pub(crate) alertmanager: AlertmanagerExtensions,
+    pub(crate) exporters: ExporterExtensions,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct ExporterExtensions {
+    /// Whether `postgres`, `pgbouncer` and `redis` default to the images that their projects publish. The exporters are
+    /// sidecars, so turning this on restarts running datastores. Default: false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) defaults: Option<bool>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]

@@ -136,6 +136,10 @@ pub fn redis_nodes(name: &str) -> String {
 pub const JOB_REDIS: &str = "redis";
 /// The `job` label of a sentinel's redis_exporter metrics.
 pub const JOB_SENTINEL: &str = "redis-sentinel";
+/// The Service and the Deployment of the router that leads to the primary under Sentinel.
+pub(crate) fn redis_router(name: &str) -> String {
+    format!("redis-{name}-router")
+}
 /// The PodMonitor of a Redis store's sentinels.
 pub fn redis_sentinels(name: &str) -> String {
     format!("redis-{name}-sentinels")

@@ -270,7 +270,11 @@ impl RedisPlacement<'_> {
     fn pod_node(&self, position: NodePosition, number: usize, zone: &str) -> Node {
         Node {
             index: position.index,
-            name: names::redis_node(self.name, number),
+            name: if self.spec.is_standalone() {
+                names::redis(self.name)
+            } else {
+                names::redis_node(self.name, number)
+            },
             zone: zone.to_owned(),
             shard: position.shard,
             rank: position.rank,

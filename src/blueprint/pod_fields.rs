@@ -74,6 +74,23 @@ pub(crate) struct PodReference<'a> {
 }
 
 impl<'a> PodFields<'a> {
+    /// The view of a complete pod's `spec`, which lists all its containers and belongs to no service.
+    #[cfg(feature = "live")]
+    pub(crate) fn from_pod(pod: &'a Value) -> Self {
+        static NO_NODES: BTreeMap<String, u32> = BTreeMap::new();
+        let empty = FieldMap::new(&Value::Null);
+        Self {
+            kind: WorkloadKind::default(),
+            spec: empty,
+            pod_metadata: empty,
+            pod: FieldMap::new(pod),
+            container: empty,
+            eligible_nodes: &NO_NODES,
+            service: "",
+            block: None,
+        }
+    }
+
     /// The place in the blueprint of a field such as `pod.nodeSelector`.
     pub(crate) fn source(self, field: &Path) -> Path {
         match self.block {

@@ -18,6 +18,12 @@ pub(crate) struct RedisExtensions {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"us-east-1": [["0@us-east-1a", "3@us-east-1b"]]}]))]
     pub(crate) layout: BTreeMap<String, Vec<ShardEntries>>,
+    /// HAProxy, which gives clients without Sentinel support one address that leads to the primary. It requires
+    /// `topology: sentinel` on Kubernetes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [{"enabled": false}]))]
+    pub(crate) router: Option<super::redis_access::RedisRouter>,
+    pub(crate) auth: super::redis_access::RedisAuthExtensions,
 }
 
 /// The nodes of one shard, starting with its primary.

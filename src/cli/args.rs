@@ -8,8 +8,10 @@ mod examples;
 pub(crate) mod graph;
 pub(crate) mod import;
 pub(crate) mod manifests;
+pub(crate) mod preflight;
 pub(crate) mod recover;
 pub(crate) mod running;
+pub(crate) mod skip;
 
 use std::path::PathBuf;
 
@@ -118,6 +120,13 @@ pub enum Command {
     Policy(Policy),
     /// Render the configuration files from a blueprint.
     Render(Render),
+    /// Check that a cluster has the operators, zones, StorageClasses and Secrets that the rendered files need.
+    ///
+    /// Run it before the first apply. hagen only reads, and never prints the value of a Secret.
+    ///
+    /// Exit status: 0 ready; 1 something is missing or unknown, or the blueprint is invalid; 2 an error, such as a
+    /// wrong argument.
+    Preflight(preflight::Preflight),
     /// Compare the rendered files with what is deployed, and rate the risk of each change.
     ///
     /// With `--files`, hagen needs no blueprint: it compares hand-written manifests with an earlier git revision.
@@ -166,9 +175,10 @@ pub struct Rendering {
     /// Only this part of the output.
     #[arg(long, value_enum, value_name = "FAMILY", value_delimiter = ',')]
     pub only: Vec<Family>,
-    /// Skip this part of the output.
+    /// Skip this part of the output. The existing files of a family stay as they are, but `render` removes those of
+    /// `alert-tests`, `rule-files`, `chaos` and `runbooks`.
     #[arg(long, value_enum, value_name = "FAMILY", value_delimiter = ',')]
-    pub skip: Vec<Family>,
+    pub(crate) skip: Vec<skip::SkipValue>,
     /// A directory of templates. Each replaces the built-in template with the same path.
     #[arg(long, value_name = "DIR")]
     pub templates: Option<PathBuf>,

@@ -45,6 +45,10 @@ impl Console {
         if self.verbose { Places::All } else { Places::Few }
     }
 
+    pub(crate) const fn is_verbose(&self) -> bool {
+        self.verbose
+    }
+
     pub(crate) const fn is_quiet(&self) -> bool {
         self.quiet
     }

@@ -8,6 +8,7 @@ use super::{Change, ChangeKind, Comparison, Difference, Hunk};
 use crate::blueprint::Blueprint;
 use crate::blueprint::version::VERSION;
 use crate::render::artifact::is_chaos;
+use crate::render::omission::OmittedParts;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet, Selection};
 use crate::state::{LockedFile, Tree, Written};
 
@@ -25,6 +26,7 @@ pub(crate) fn compare_tree(
     blueprint: &Blueprint,
     set: &ArtifactSet,
     selection: &Selection,
+    omitted: OmittedParts,
     tree: &Tree,
 ) -> Result<Comparison, String> {
     let mut all = super::kubernetes::compare_manifests(blueprint, set, selection, tree)?;
@@ -33,6 +35,7 @@ pub(crate) fn compare_tree(
     for artifact in set
         .values()
         .filter(|artifact| is_compared(&artifact.path, artifact.kind.name()))
+        .filter(|artifact| !omitted.covers(artifact.kind, &artifact.path))
     {
         match tree.files.get(&artifact.path) {
             Some((_, text)) if *text == artifact.text => all.same += 1,
@@ -64,6 +67,9 @@ pub(crate) fn compare_tree(
         .filter(|(_, (file, _))| is_left(file) && is_selected(file))
     {
         let kind = ArtifactKind::from_name(&file.kind);
+        if kind.is_some_and(|kind| omitted.covers(kind, path)) {
+            continue;
+        }
         let format = kind.map_or(FileFormat::Unknown, |kind| FileFormat::of_file(kind, path, text));
         let rating = trees.rate_removed_file(format, path, text);
         let before = Some(Value::from(text.clone()));

@@ -1,7 +1,7 @@
 //! Names the script that finishes a change after the apply. The rules for single fields know neither the region nor
 //! the datastore, so their advice has a placeholder for its path.
 
-use super::{Change, Difference, Risk};
+use super::{Change, Difference, Risk, RiskRating};
 use crate::blueprint::raw::Replication;
 use crate::blueprint::{Blueprint, Postgres, Redis};
 use crate::path;
@@ -9,6 +9,7 @@ use crate::render::ArtifactSet;
 
 pub(super) const PATRONI_ROLL: &str = "REGION/patroni/CLUSTER/roll.sh";
 pub(super) const REDIS_ROLL: &str = "REGION/redis/CLUSTER/roll.sh";
+pub(super) const LOAD_REDIS_USERS: &str = "update the users file of Redis, and load it";
 pub(super) const OVERWRITE_SETTINGS: &str = "--overwrite-settings";
 pub(super) const KUSTOMIZATION: &str = "REGION/kubernetes";
 
@@ -43,6 +44,12 @@ pub(super) fn name_scripts(blueprint: &Blueprint, set: &ArtifactSet, difference:
 /// On hosts, the playbook restarts the nodes itself, but leaves other nodes as primaries.
 fn advise_redis(redis: &Redis, region: &str, subject: &str, change: &mut Change) {
     let directory = format!("{region}/redis/{}", redis.name);
+    if redis.spec.is_standalone() && turns_append_only_on(change) {
+        change.graded = RiskRating::new(
+            Risk::RollingRestart,
+            "the next pod builds the append-only file from the last snapshot on its volume",
+        );
+    }
     if change.graded.risk == Risk::RollingRestart {
         if is_redis_pod_setting(change) {
             change.graded.set_how(format!("after the apply, run `{REDIS_ROLL}`"));
@@ -54,6 +61,25 @@ fn advise_redis(redis: &Redis, region: &str, subject: &str, change: &mut Change)
         }
     }
     fill_in(change, REDIS_ROLL, &format!("{directory}/roll.sh"));
+
+    let load_users = if redis.on_kubernetes() {
+        format!(
+            "update the users file with `secrets.sh --apply` or in your secret store; after the apply, run \
+             `{directory}/load-users.sh`"
+        )
+    } else {
+        "run `global/machines/secrets.sh` again, then the playbook, which restarts one node at a time".to_owned()
+    };
+    fill_in(change, LOAD_REDIS_USERS, &load_users);
+
+    // TLS passes through the router, so its clients compare its name with the certificate of the nodes.
+    let router = crate::blueprint::names::redis_router(&redis.name);
+    let is_router_service = subject.starts_with("Service ") && subject.ends_with(&format!("/{router}"));
+    let is_new = change.at.is_empty() && change.what == super::ChangeKind::Missing;
+    if is_router_service && is_new && redis.spec.tls.is_some() {
+        let advice = format!("first make sure that the certificate of Redis names `{router}`, or clients refuse it");
+        change.graded.set_how(advice);
+    }
 }
 
 /// A new host needs no script, so nothing forces the restart for a limit that is still high enough.
@@ -101,6 +127,10 @@ fn is_sender_limit(change: &Change) -> bool {
 fn is_local_setting(change: &Change) -> bool {
     let setting = change.at.split_once("patroni.yml");
     setting.is_some_and(|(_, path)| !path.contains(".bootstrap"))
+}
+
+fn turns_append_only_on(change: &Change) -> bool {
+    is_redis_pod_setting(change) && change.at.ends_with(".appendonly") && change.after == Some("yes".into())
 }
 
 /// Whether it changes redis.conf in the ConfigMap of a node.

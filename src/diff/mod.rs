@@ -42,6 +42,7 @@ use std::collections::BTreeSet;
 use self::datastores::InspectedDatastores;
 use crate::blueprint::Blueprint;
 use crate::document::Path;
+use crate::render::omission::OmittedParts;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet, Family, Selection};
 use crate::state::terraform::TerraformSource;
 use crate::state::{Deployed, HAGEN, Loaded, State, Written};
@@ -217,6 +218,7 @@ pub fn compare_as(
         terraform: &[],
         datastores: InspectedDatastores::default(),
         previous,
+        omitted: OmittedParts::default(),
     };
     compare_all(blueprint, set, selection, sources, (options, manager), Masks::default())
 }
@@ -227,6 +229,8 @@ pub(crate) struct DiffSources<'a> {
     pub terraform: &'a [TerraformSource],
     pub datastores: InspectedDatastores,
     pub previous: Option<&'a crate::state::Tree>,
+    /// The files that are not compared with an output directory. Nothing applies them, so their removal has no risk.
+    pub omitted: OmittedParts,
 }
 
 /// The same, with the states and plans of Terraform.
@@ -239,6 +243,7 @@ pub(crate) fn compare_all(
         terraform,
         datastores,
         previous,
+        omitted,
     }: DiffSources<'_>,
     (options, manager): (Options, &str),
     mut masks: Masks,
@@ -248,7 +253,7 @@ pub(crate) fn compare_all(
     let mut layouts = Vec::new();
     for deployed in &state.deployed {
         take(match deployed {
-            Deployed::Tree(tree) => files::compare_tree(blueprint, set, selection, tree),
+            Deployed::Tree(tree) => files::compare_tree(blueprint, set, selection, omitted, tree),
             Deployed::Patroni(live) => patroni::compare_config(set, live),
             Deployed::Redis(live) => redis::compare_node(set, live),
             Deployed::Layout(live) => {

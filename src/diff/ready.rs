@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::kubernetes::{ClusterArchive, by_region, rendered_values, run_interval};
 use super::prometheus;
+use crate::blueprint::redis_topology::runs_standalone_server;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, names};
 use crate::render::{ArtifactSet, Selection};
@@ -130,6 +131,10 @@ pub(crate) fn check_stores(
     all
 }
 
+fn runs_members(manifest: &Value) -> bool {
+    manifest["kind"] == "StatefulSet" || manifest["kind"] == "Cluster" || runs_standalone_server(manifest)
+}
+
 /// The seconds since 1970 of a time such as `2026-01-31T14:05:00Z`.
 fn parse_timestamp(time: &Value) -> Option<u64> {
     chrono::DateTime::parse_from_rfc3339(time.as_str()?)
@@ -214,11 +219,7 @@ impl<'a> RegionSnapshot<'a> {
 
     fn check_store(&self, section: &str, name: &str, object: &str) -> StoreReadiness {
         let own = self.store_objects(object);
-        let members: Vec<&Value> = own
-            .iter()
-            .copied()
-            .filter(|manifest| manifest["kind"] == "StatefulSet" || manifest["kind"] == "Cluster")
-            .collect();
+        let members: Vec<&Value> = own.iter().copied().filter(|manifest| runs_members(manifest)).collect();
         let is_gating = |alert: &str, labels: &Value| {
             let is_redis = labels["component"] == "redis" || labels["component"] == "sentinel";
             labels[names::CLUSTER_LABEL] == name

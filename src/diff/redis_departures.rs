@@ -21,7 +21,8 @@ pub(super) fn rate_departures(blueprint: &Blueprint, differences: &mut [Differen
 
 fn departure_rating(blueprint: &Blueprint, redis: &Redis, difference: &Difference) -> Option<RiskRating> {
     let region = blueprint.region(difference.region.as_deref()?)?;
-    if !redis.in_region(region) {
+    // Nothing drains the nodes that a standalone server replaces.
+    if !redis.in_region(region) || redis.spec.is_standalone() {
         return None;
     }
     let directory = format!("{}/redis/{}/", region.name, redis.name);

@@ -1,5 +1,7 @@
 //! The meaning that Kubernetes gives to the fields of its objects.
 
+#[cfg(feature = "live")]
+pub(crate) mod api;
 pub(crate) mod backup_clues;
 pub(crate) mod cloudnative_defaults;
 pub(crate) mod cloudnative_instances;
@@ -12,6 +14,7 @@ pub(crate) mod kinds;
 pub(crate) mod lists;
 pub(crate) mod node_selection;
 pub(crate) mod operator_versions;
+pub(crate) mod provisioners;
 pub(crate) mod requests;
 pub(crate) mod retention;
 pub(crate) mod scheduling;

@@ -31,6 +31,8 @@ pub(crate) const REGION_MONITORING_DOWN: AlertTiming = AlertTiming::new("RegionM
 pub(crate) const ETCD_QUORUM_LOST: AlertTiming = AlertTiming::new("EtcdQuorumLost", 1);
 pub(crate) const CROSS_REGION_LAG: AlertTiming = AlertTiming::new("CrossRegionReplicationLag", 1);
 pub(crate) const REDIS_PERSISTENCE_FAILING: AlertTiming = AlertTiming::new("RedisPersistenceFailing", 5);
+/// Outlasts a planned restart of a standalone server.
+pub(crate) const REDIS_SERVER_DOWN: AlertTiming = AlertTiming::new("RedisServerDown", 2);
 pub(crate) const SUPABASE_DOWN: AlertTiming = AlertTiming::new("SupabaseDown", 3);
 
 const LEADER_MISSING: &str = "PostgresLeaderMissing";

@@ -54,6 +54,8 @@ pub enum Kind {
     Function,
     /// The pod that merges changed settings into a running Patroni cluster. Nothing depends on it.
     Settings,
+    /// HAProxy in front of Redis under Sentinel.
+    RedisRouter,
 }
 
 impl Kind {

@@ -37,6 +37,8 @@ pub(crate) struct Connection {
     pub peer: Peer,
     /// The namespaces that the other end may be in, judging by its host names.
     namespaces: Vec<Peer>,
+    /// The router of a Redis under Sentinel, which a client may use instead of the nodes.
+    router: Option<Peer>,
     /// The peer's TCP ports.
     pub ports: Vec<u16>,
     /// The part of a rendered data store that takes the connection, and its region.
@@ -122,7 +124,8 @@ impl<'a> ServiceClient<'a> {
 
 impl Connection {
     pub(crate) fn flow(&self) -> Flow {
-        traffic::flow([&self.peer].into_iter().chain(&self.namespaces).cloned(), &self.ports)
+        let peers = [&self.peer].into_iter().chain(&self.namespaces).chain(&self.router);
+        traffic::flow(peers.cloned(), &self.ports)
     }
 
     pub(super) const fn awaits_address(&self) -> bool {
@@ -200,6 +203,7 @@ pub(super) fn connect_after_cutover(blueprint: &Blueprint, region: &Region, need
         awaited_address: None,
         peer: Peer::Nobody,
         namespaces: Vec::new(),
+        router: None,
         ports: Vec::new(),
         entry: None,
         authority: None,
@@ -496,7 +500,9 @@ fn connect_cnpg(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need,
 fn connect_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, &Redis), to: &mut Connection) {
     let spec = &cluster.spec;
     let sentinel = spec.topology == raw::Topology::Sentinel;
-    if cluster.is_self_hosted() {
+    if spec.is_standalone() {
+        to.set("MODE", "standalone");
+    } else if cluster.is_self_hosted() {
         to.set("MODE", if sentinel { "sentinel" } else { "cluster" });
     } else {
         match cluster.provided_as_cluster() {
@@ -580,7 +586,7 @@ fn connect_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need
     }
 }
 
-/// Sets the sentinels' addresses and the master name. Omits HOST, so that a client cannot write to a former primary.
+/// Sets the sentinels' addresses and the master name. Only a router gives a HOST, because no node stays the primary.
 fn connect_sentinels(blueprint: &Blueprint, region: &Region, store: &Redis, to: &mut Connection) {
     let watching = blueprint.redis_sentinels(store, region);
     let with_port = |s: &Sentinel| match &s.address {
@@ -594,4 +600,10 @@ fn connect_sentinels(blueprint: &Blueprint, region: &Region, store: &Redis, to: 
     to.ports.extend(watching.iter().map(|s| s.port));
     to.ports.sort_unstable();
     to.ports.dedup();
+
+    if blueprint.has_redis_router(store) {
+        to.set_address(names::redis_router(&store.name), store.spec.ports.redis);
+        to.router = Some(Peer::Store(Kind::RedisRouter, store.object()));
+        to.entry = Some((Kind::RedisRouter, region.name.clone()));
+    }
 }

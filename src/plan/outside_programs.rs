@@ -42,7 +42,10 @@ fn component_programs(component: &Component) -> Vec<OutsideProgram> {
     let has_unit = |program: Program| units.iter().any(|unit| unit.program == program);
     select_used(&[
         (OutsideProgram::Etcd, kind == Kind::Etcd),
-        (OutsideProgram::Haproxy, kind == Kind::Router),
+        (
+            OutsideProgram::Haproxy,
+            matches!(kind, Kind::Router | Kind::RedisRouter),
+        ),
         (OutsideProgram::Redis, kind == Kind::RedisNode),
         (OutsideProgram::Valkey, kind == Kind::RedisNode),
         (OutsideProgram::Keepalived, has_unit(Program::Keepalived)),

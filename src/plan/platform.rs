@@ -64,7 +64,7 @@ pub(crate) fn storage_classes(blueprint: &Blueprint) -> BTreeSet<Option<&str>> {
         .collect()
 }
 
-fn cnpg_storage_classes<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> Vec<Option<&'a str>> {
+pub(crate) fn cnpg_storage_classes<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> Vec<Option<&'a str>> {
     let merged = blueprint.merged_cluster(cluster);
     let field = cluster.spec.storage.as_ref().and_then(|storage| storage.class.as_ref());
     let data = field

@@ -186,6 +186,9 @@ pub(super) fn add_balancer(
 
 /// Adds a Redis store: nodes, the Job that joins them, other jobs.
 pub(super) fn add_redis(plan: &mut PlanBuilder<'_>, store: &Redis) {
+    if store.spec.is_standalone() {
+        return add_standalone_redis(plan, store);
+    }
     let at = path!["redis", &store.name];
     let spec = &store.spec;
     let exported = plan
@@ -229,6 +232,45 @@ pub(super) fn add_redis(plan: &mut PlanBuilder<'_>, store: &Redis) {
         let snapshots = plan.pod_component(Kind::Job, &names::redis_backup(&store.name), &at.key("backup"), 0);
         plan.add_after(job(snapshots), &[&secrets, from_ref(&formed), &stores]);
     }
+    if plan.blueprint.has_redis_router(store) {
+        let name = names::redis_router(&store.name);
+        let router = Component {
+            ports: vec![spec.ports.redis, spec.ports.exporter],
+            traffic: traffic::redis_router(plan.blueprint, store),
+            ..plan.pod_component(Kind::RedisRouter, &name, &at.key("router"), router_count(plan.region))
+        };
+        let router = plan.add_after(router, &[&secrets, from_ref(&formed)]);
+        plan.register_entry(&at, Kind::RedisRouter, &[router]);
+    }
     // Ready nodes are not a store yet: clients wait for the step that joins them.
     plan.register_entry(&at, Kind::RedisNode, &[formed]);
+}
+
+/// Adds the one server, which may run in any zone, and its backup.
+fn add_standalone_redis(plan: &mut PlanBuilder<'_>, store: &Redis) {
+    let at = path!["redis", &store.name];
+    let spec = &store.spec;
+    let secrets = plan.secrets_of(&at);
+    let exporter = plan
+        .blueprint
+        .spec
+        .prometheus()
+        .and_then(|m| m.exporters.redis.as_ref());
+
+    let mut server = plan.pod_component(Kind::RedisNode, &store.object(), &at, 1);
+    server.ports = vec![spec.ports.redis];
+    server.ports.extend(exporter.map(|_| spec.ports.exporter));
+    server.traffic = traffic::redis_node(plan.blueprint, store, &[]);
+    if spec.has_volume() {
+        server = plan.with_claims(server);
+    }
+    let server = plan.add_after(server, &[&secrets]);
+
+    if let Some(backup) = &spec.backup {
+        let stores = plan.backup_stores(&backup.to);
+        let mut job = plan.pod_component(Kind::Job, &names::redis_backup(&store.name), &at.key("backup"), 0);
+        job.traffic = traffic::redis_jobs(plan.blueprint, store);
+        plan.add_after(job, &[&secrets, from_ref(&server), &stores]);
+    }
+    plan.register_entry(&at, Kind::RedisNode, &[server]);
 }

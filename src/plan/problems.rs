@@ -114,6 +114,10 @@ fn check_monitoring(blueprint: &Blueprint) -> Vec<Diagnostic> {
 /// Reports stores in pods without an exporter: absence alerts would always fire, and all others never. Hosts use
 /// Debian's exporters, whose units are rendered.
 fn check_exporters(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagnostic> {
+    const PUBLISHED: &str = "set `exporters: {defaults: true}`";
+    const SELF_BUILT: &str = "set `exporters: {pgbackrest: \"REGISTRY/pgbackrest-exporter:0.23.0\"}` (`hagen render` \
+                              writes its build command to global/images)";
+
     let exporters = &monitoring.exporters;
     let postgres = |what: &str, has: fn(&Postgres) -> bool| {
         blueprint
@@ -126,27 +130,32 @@ fn check_exporters(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagno
         .iter()
         .find(|store| store.is_self_hosted() && store.on_kubernetes());
     let all = [
-        ("postgres", "0.17.1", &exporters.postgres, postgres("members", |_| true)),
+        (
+            "postgres",
+            PUBLISHED,
+            &exporters.postgres,
+            postgres("members", |_| true),
+        ),
         (
             "pgbouncer",
-            "0.12.1",
+            PUBLISHED,
             &exporters.pgbouncer,
             postgres("pool", Postgres::has_pool),
         ),
         (
             "pgbackrest",
-            "0.23.0",
+            SELF_BUILT,
             &exporters.pgbackrest,
             postgres("backups", |cluster| cluster.spec.backup.is_some()),
         ),
         (
             "redis",
-            "1.88.0",
+            PUBLISHED,
             &exporters.redis,
             redis.map(|store| format!("the nodes of redis.{}", store.name)),
         ),
     ];
-    let warning = |(field, version, pods): (&str, &str, String)| {
+    let warning = |(field, advice, pods): (&str, &str, String)| {
         Diagnostic::warning(
             "BP257",
             Place::Key(path!["monitoring", "exporters"]),
@@ -154,14 +163,13 @@ fn check_exporters(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagno
         )
         .because("without this exporter some alerts fire constantly and others never fire")
         .fix(format!(
-            "set `exporters: {{{field}: \"REGISTRY/{field}-exporter:{version}@sha256:DIGEST\"}}` (`crane digest \
-             IMAGE` prints the digest), or disable those alerts if another exporter provides the same metrics \
+            "{advice}, or disable those alerts if another exporter provides the same metrics \
              (global/alerts/README.md lists them)"
         ))
     };
     let unnamed = all.into_iter().filter(|(_, _, image, _)| image.is_none());
     unnamed
-        .filter_map(|(field, version, _, pods)| Some(warning((field, version, pods?))))
+        .filter_map(|(field, advice, _, pods)| Some(warning((field, advice, pods?))))
         .collect()
 }
 

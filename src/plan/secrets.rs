@@ -1,6 +1,12 @@
 //! The Secrets that the pods of a region read, and who makes each. No value is ever known here.
 
+mod certificates;
+mod sources;
+
 use std::collections::BTreeSet;
+
+pub(crate) use certificates::{CertificateSource, SignedCertificate, scraping_secrets};
+pub(crate) use sources::{KeySource, KeySupply, SecretSources, input_variable};
 
 use super::component::{Kind, Maker};
 use super::connections::ServiceClient;
@@ -28,7 +34,7 @@ pub(crate) struct SecretKeyUse {
 }
 
 /// The keys of a Secret with a certificate. The authority comes last.
-const TLS: [(&str, &str); 3] = [
+pub(super) const TLS: [(&str, &str); 3] = [
     ("tls.crt", "the certificate"),
     ("tls.key", "the private key"),
     ("ca.crt", "the certificate authority"),
@@ -336,6 +342,9 @@ impl SecretKeyCollector<'_> {
                 (&store.operator, "jobs and administrators"),
                 (&store.monitoring, "the metrics exporter"),
             ] {
+                if store.spec.is_standalone() && *reference == store.replication {
+                    continue;
+                }
                 self.add_credential(reference, format!("{owner}: the password of {role}"));
             }
             self.add_credential(

@@ -265,21 +265,36 @@ fn client_ports(store: &Redis) -> Vec<u16> {
 /// The traffic of a Redis node, which reaches the other nodes on these ports.
 pub(crate) fn redis_node(blueprint: &Blueprint, store: &Redis, between: &[u16]) -> Traffic {
     let ports = client_ports(store);
-    let peers = flow([Peer::Store(Kind::RedisNode, store.object())], between);
+    let has_peers = !store.spec.is_standalone();
+    let has_jobs = has_peers || store.spec.backup.is_some();
+    let peers = flow(has_peers.then(|| Peer::Store(Kind::RedisNode, store.object())), between);
+    let router = Peer::Store(Kind::RedisRouter, store.object());
     let inbound = vec![
         flow(
             caller_peers(blueprint, &ItemRef::Redis(&store.name).to_string(), |_| true),
             &ports,
         ),
         peers.clone(),
-        flow([Peer::RedisJobs(store.object())], &ports),
+        flow(has_jobs.then(|| Peer::RedisJobs(store.object())), &ports),
         flow(store.spec.tls.as_ref().and(blackbox_peer(blueprint)), &ports),
         flow(
             monitoring_peer(blueprint, |exporters| exporters.redis.is_some()),
             &[store.spec.ports.exporter],
         ),
+        flow(blueprint.has_redis_router(store).then_some(router), &ports),
     ];
     build_traffic(inbound, vec![peers])
+}
+
+/// The traffic of the router, which asks the sentinels and connects its clients to the primary.
+pub(crate) fn redis_router(blueprint: &Blueprint, store: &Redis) -> Traffic {
+    let clients = caller_peers(blueprint, &ItemRef::Redis(&store.name).to_string(), |_| true);
+    let inbound = vec![
+        flow(clients, &[store.spec.ports.redis]),
+        flow(monitoring_peer(blueprint, |_| true), &[store.spec.ports.exporter]),
+    ];
+    let nodes = flow([Peer::Store(Kind::RedisNode, store.object())], &client_ports(store));
+    build_traffic(inbound, vec![nodes])
 }
 
 /// The traffic of the jobs of a Redis store.

@@ -117,7 +117,7 @@ fn without_patch(version: &str) -> &str {
 
 /// The major and minor version of a tag such as `v1.31.0-ubi9`.
 #[cfg(feature = "live")]
-fn minor_release(tag: &str) -> Option<(u32, u32)> {
+pub(crate) fn minor_release(tag: &str) -> Option<(u32, u32)> {
     let (major, rest) = tag.trim_start_matches('v').split_once('.')?;
     let minor = rest.split(['.', '-']).next()?;
     Some((major.parse().ok()?, minor.parse().ok()?))

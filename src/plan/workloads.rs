@@ -298,6 +298,10 @@ fn build_workload<'a>(
         Kind::Proxy => new(proxy_tier(blueprint), Zones::Even, fixed(100, 128)),
         Kind::Etcd => new(postgres()?.tier.as_ref(), Zones::Bound, fixed(100, 256)),
         Kind::Router => new(postgres()?.tier.as_ref(), Zones::Even, fixed(100, 128)),
+        Kind::RedisRouter => {
+            let tier = blueprint.redis(component.item())?.spec.tier.as_ref();
+            new(tier, Zones::Even, fixed(100, 128))
+        }
         Kind::Settings => new(None, Zones::Any, fixed(10, 32)),
         Kind::Pool => {
             let spec = postgres()?;
@@ -349,6 +353,14 @@ fn build_workload<'a>(
             let request = ResourceRequest::for_redis(store)
                 .with_container(store.spec.is_sentinel(), 20, 64)
                 .with_container(exported, 10, 64);
+            if store.spec.is_standalone() {
+                let zones = if store.spec.has_volume() {
+                    Zones::Bound
+                } else {
+                    Zones::Any
+                };
+                return Some(new(store.spec.tier.as_ref(), zones, request));
+            }
             ScheduledWorkload {
                 pods: zones.len() as u64,
                 ..new(store.spec.tier.as_ref(), Zones::Pinned(zones), request)

@@ -83,9 +83,14 @@ pub(crate) fn add_redis_steps(
     let title = format!("Start Redis {} in {}", store.name, site.region);
     let start = if store.on_kubernetes() {
         let labels = format!("{}={}", names::INSTANCE, store.object());
+        let started = if store.spec.is_standalone() {
+            check_redis_server(site, store)
+        } else {
+            check_redis_formed(site, &labels)
+        };
         builder
             .with_apply(RecoveryStep::new(id, title), site, stage, Some(&labels))
-            .after([check_redis_formed(site, &labels)])
+            .after([started])
             .with_estimate(times::pod_start_time(2))
             .cause(format!("See {readme}."))
     } else {
@@ -105,6 +110,16 @@ fn redis_step_id(builder: &ProcedureBuilder<'_>, store: &Redis, kind: StepKind) 
     } else {
         kind.into()
     }
+}
+
+fn check_redis_server(site: &RecoverySite, store: &Redis) -> StepCheck {
+    site.kubectl(&[
+        "get",
+        &store.standalone_workload(),
+        "--output=jsonpath=ready={.status.readyReplicas}",
+    ])
+    .into_check(Expect::Lists(vec!["ready=1".to_owned()]), "the Redis server is ready")
+    .check_once()
 }
 
 /// Checks that the Job which forms the datastore from its pods has succeeded.

@@ -11,6 +11,7 @@ use std::sync::OnceLock;
 use serde::Serialize;
 use tera::{Context, EscapeFn, Kwargs, State, Tera, Value};
 
+use super::omission::OmittedParts;
 use super::quote;
 use crate::blueprint::units::humanize_duration;
 use crate::diagnostics::nearest;
@@ -86,6 +87,8 @@ pub struct Engine {
     engines: BTreeMap<Syntax, Tera>,
     /// Every other template is compiled when it is first used, because most blueprints use few of them.
     on_demand: BTreeMap<&'static str, OnceLock<Result<Tera, String>>>,
+    /// The parts that no page may refer to. They belong to the selection, but that released type cannot get a field.
+    pub(crate) omitted: OmittedParts,
 }
 
 impl Engine {
@@ -136,7 +139,11 @@ impl Engine {
         }
         let on_demand = embedded_paths().map(|path| (path, OnceLock::new())).collect();
         if errors.is_empty() {
-            Ok(Self { engines, on_demand })
+            Ok(Self {
+                engines,
+                on_demand,
+                omitted: OmittedParts::default(),
+            })
         } else {
             Err(errors)
         }

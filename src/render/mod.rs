@@ -21,17 +21,20 @@ mod exports;
 mod fence;
 mod gitops;
 mod hcl;
+mod images;
 mod jobs;
 mod kubernetes;
 mod machines;
 mod manifest;
 pub(crate) mod migrate;
+pub(crate) mod omission;
 mod patch;
 pub(crate) mod patroni;
 pub(crate) mod recovery;
 mod redis;
 pub(crate) mod restore;
 mod runbooks;
+mod secrets;
 mod selection;
 mod setup;
 mod stopped;
@@ -93,7 +96,14 @@ pub(crate) fn render_assessed(
     machines::render_files(plan, renderer, &mut jobs);
     docs::render_kustomizations(blueprint, renderer, &mut jobs);
     jobs.sort_by(|a, b| a.path.cmp(&b.path));
+    // The README describes only the files that are written.
+    let (omitted, mut jobs): (Vec<Job>, Vec<Job>) = jobs
+        .into_iter()
+        .partition(|job| engine.omitted.covers(job.kind, &job.path));
     docs::render_readme(plan, renderer, &mut jobs);
+    let omitted_paths = omitted.iter().map(|job| job.path.clone());
+    let omitted_runbooks: Vec<String> = omitted_paths.filter(|path| omission::is_runbook(path)).collect();
+    jobs.extend(omitted);
     let mut set = ArtifactSet::new();
     let mut errors = Vec::new();
     let mut results: Vec<_> = jobs.into_iter().filter_map(Job::into_artifact).collect();
@@ -105,6 +115,7 @@ pub(crate) fn render_assessed(
     results.par_iter_mut().flatten().for_each(|artifact| {
         sync_rules.iter().for_each(|rules| rules.stamp_objects(artifact));
         epoch::stamp_epoch(blueprint, artifact);
+        omission::redirect_runbooks(artifact, &omitted_runbooks);
     });
     for result in results {
         match result {
@@ -123,13 +134,15 @@ pub(crate) fn render_assessed(
 }
 
 fn render_families(plan: &Plan<'_>, renderer: Renderer<'_>) -> Vec<Job> {
-    let targets: [(Family, RenderFn); 11] = [
+    let targets: [(Family, RenderFn); 13] = [
         (Family::Docs, runbooks::render_files),
         (Family::Docs, recovery::render_files),
+        (Family::Docs, images::render_files),
         (Family::Kubernetes, kubernetes::render_files),
         (Family::Kubernetes, |plan, jobs| {
             chaos::render_files(plan.blueprint, jobs)
         }),
+        (Family::Kubernetes, secrets::render_file),
         (Family::Patroni, patroni::render_files),
         (Family::Patroni, cloudnative::render_files),
         (Family::Patroni, exports::render_files),

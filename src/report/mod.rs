@@ -25,6 +25,8 @@ pub use github::annotation;
 pub use junit::escaped;
 pub(crate) use markdown::render as comment_with_gaps;
 pub(crate) use place::hash_parts;
+#[cfg(feature = "live")]
+pub(crate) use place::sanitize_json;
 pub use place::{one_line, sanitize_message};
 
 use self::coverage::LocatedGap;

@@ -64,6 +64,31 @@ pub(crate) type OpenSlots = BTreeMap<String, BTreeSet<u16>>;
 /// Objects by name, or the reason why they could not be listed.
 pub(crate) type ListedObjects = Result<BTreeMap<String, Value>, ReadFailure>;
 
+/// The pod of a Deployment has no fixed name. As for kubectl, `deployment/NAME` stands for it.
+pub(crate) const POD_OF_DEPLOYMENT: &str = "deployment/";
+
+pub(crate) fn find_pod<'a>(pods: &'a BTreeMap<String, Value>, name: &str) -> Option<&'a Value> {
+    let Some(deployment) = name.strip_prefix(POD_OF_DEPLOYMENT) else {
+        return pods.get(name);
+    };
+    // The pod of a lost node, or an evicted pod, stays listed beside its replacement.
+    pods.values()
+        .filter(|pod| deployment_of(pod) == Some(deployment))
+        .min_by_key(|pod| {
+            (
+                pod["metadata"]["deletionTimestamp"].is_string(),
+                pod["status"]["phase"] != "Running",
+            )
+        })
+}
+
+/// A ReplicaSet is named after its Deployment and the hash of its pod template.
+fn deployment_of(pod: &Value) -> Option<&str> {
+    let hash = pod["metadata"]["labels"]["pod-template-hash"].as_str()?;
+    let owner = pod["metadata"]["ownerReferences"][0]["name"].as_str()?;
+    owner.strip_suffix(hash)?.strip_suffix('-')
+}
+
 /// The answer to a [`PodQuery`].
 #[derive(Debug)]
 pub(crate) struct PodSurvey {

@@ -30,6 +30,7 @@ redis:
     image: registry.example.com/a/redis:7.2@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
     memory: 1Gi
     topology: sentinel
+    router: {enabled: false}
     replicasPerShard: 2
     crossRegion: {to: [eu-west-1]}  # expect: BP425
   bus:

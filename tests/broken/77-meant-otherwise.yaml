@@ -33,4 +33,4 @@ postgres:
     storage: {size: 10Gi}
     image: registry.example.com/a/b  # expect: BP019
 redis:
-  cache: {}  # expect: BP008 BP041
+  cache: {}  # expect: BP008

@@ -422,7 +422,7 @@ fn several_reports_come_of_one_run() {
         format!("{CHECK} --format sarif=out.sarif --format junit=out.xml --format gitlab=out.json --format concise");
     let result = shell.run(&line).exits(1);
     assert!(
-        result.out.contains("over.yaml:8:15: error[RD008]: ") && result.err.trim() == "1 error, 1 warning",
+        result.out.contains("over.yaml:8:15: error[RD008]: ") && result.err.starts_with("1 error, 1 warning\n"),
         "{}{}",
         result.out,
         result.err

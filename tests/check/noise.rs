@@ -85,6 +85,7 @@ fn rendered_trees_pass_as_files() {
         include_str!("../../blueprints/minimal.yaml"),
         include_str!("../../examples/data-on-kubernetes/blueprint.yaml"),
         include_str!("../../examples/redis-sentinel-kubernetes/blueprint.yaml"),
+        include_str!("../../examples/redis-standalone/blueprint.yaml"),
     ] {
         let shell = Shell::with_blueprint(blueprint);
         shell.run("render b.yaml -o out").exits(0);

@@ -2,5 +2,7 @@
 
 pub mod config;
 mod graph;
+#[cfg(feature = "live")]
+mod preflight;
 mod robustness;
 mod usage;

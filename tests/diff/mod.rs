@@ -1,6 +1,7 @@
 //! `hagen diff`.
 
 mod balancers;
+mod brief;
 mod command;
 mod content;
 mod credentials;
@@ -18,7 +19,7 @@ mod ready;
 mod redirects;
 mod resharding;
 mod retries;
-mod stand_in;
+pub(crate) mod stand_in;
 mod takeover;
 mod terraform;
 mod terraform_state;

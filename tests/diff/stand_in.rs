@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde_json::Value;
 
 /// Returns the server's URL. `answer` gets the head of a request; an empty answer closes the connection.
-pub(super) fn serve(answer: impl Fn(&str) -> Vec<u8> + Send + Sync + 'static) -> String {
+pub(crate) fn serve(answer: impl Fn(&str) -> Vec<u8> + Send + Sync + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let answer = Arc::new(answer);
@@ -44,7 +44,7 @@ pub(super) fn header<'a>(head: &'a str, wanted: &str) -> Option<&'a str> {
 }
 
 /// `status` may be followed by headers.
-pub(super) fn response(status: &str, body: &Value) -> Vec<u8> {
+pub(crate) fn response(status: &str, body: &Value) -> Vec<u8> {
     let body = body.to_string();
     format!(
         "HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}",

@@ -93,7 +93,8 @@ fn only_the_major_upgrade_with_a_new_archive_passes_as_an_outage() {
         include_str!("../conformance/blueprints/cloudnative-regions.yaml"),
     ] {
         for (generation, status) in [(0, 1), (1, 0)] {
-            let upgrade = format!("postgres: {{main: {{version: 18, backup: {{generation: {generation}}}}}}}");
+            let target = "version: 18, image: 'ghcr.io/cloudnative-pg/postgresql:18.7-standard-trixie'";
+            let upgrade = format!("postgres: {{main: {{{target}, backup: {{generation: {generation}}}}}}}");
             let shell = Shell::with_overlay(blueprint, &upgrade);
             shell.run("render b.yaml -o out").exits(0);
             shell

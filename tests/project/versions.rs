@@ -69,6 +69,14 @@ fn the_manual_has_the_table() {
 }
 
 #[test]
+fn the_manual_names_every_published_image() {
+    for image in rows().filter_map(|row| row.get(6).copied()) {
+        let name = image.split('@').next().unwrap();
+        assert!(include_str!("../../docs/render.md").contains(name), "{name}");
+    }
+}
+
+#[test]
 fn the_lab_pins_the_tested_versions() {
     let lab = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/conformance/lab");
     for (id, file, prefix) in PINS {

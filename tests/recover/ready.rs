@@ -7,6 +7,7 @@ use std::time::UNIX_EPOCH;
 use serde_json::{Value, json};
 
 use super::two_regions;
+use crate::diff::stand_in::{response, serve};
 use crate::support::{RunResult, Shell};
 
 struct QuietDay(Shell);
@@ -47,7 +48,7 @@ impl QuietDay {
         );
         command
             .env("WORLD", root.join("world"))
-            .env("KUBECONFIG", root.join("none"));
+            .env("KUBECONFIG", root.join("kubeconfig"));
         let output = command.env_remove("KUBERNETES_SERVICE_HOST").output().unwrap();
         RunResult::new(&format!("{command:?}"), output)
     }
@@ -283,6 +284,26 @@ fn a_smoke_test_without_its_interpreter_is_a_problem() {
     shell.write("smoke", "#!/usr/bin/env no-such-shell\n");
     std::fs::set_permissions(shell.path().join("smoke"), std::fs::Permissions::from_mode(0o755)).unwrap();
     QuietDay::new(shell, "east").expect("access", "problem", "its interpreter no-such-shell is missing");
+}
+
+#[test]
+fn a_survivor_gets_the_checks_of_preflight_as_advice() {
+    let url = serve(|head| {
+        if head.starts_with("GET /api/v1 ") || head.starts_with("GET /apis/storage.k8s.io/v1/storageclasses") {
+            response("200 OK", &json!({"metadata": {}, "items": []}))
+        } else {
+            response("403 Forbidden", &json!({"code": 403, "message": "forbidden"}))
+        }
+    });
+    let day = QuietDay::new(two_regions(), "east");
+    let config = json!({
+        "contexts": [{"name": "lab-west", "context": {"cluster": "west"}}],
+        "clusters": [{"name": "west", "cluster": {"server": url}}],
+    });
+    day.0.write("kubeconfig", &config.to_string());
+    day.run("ready dr")
+        .prints("WARNING  storage  default StorageClass in west: not found")
+        .prints("note     zone     not checked: nodes in west: forbidden");
 }
 
 #[test]

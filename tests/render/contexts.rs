@@ -25,7 +25,7 @@ const OF_ALL: [&str; 7] = [
 const INSIDE: [&str; 3] = ["column", "purpose", "replication"];
 
 /// Read by templates of earlier releases only: whoever copied one still renders with it.
-const EARLIER: [&str; 13] = [
+const EARLIER: [&str; 14] = [
     "old_subscriber",
     "own_slot",
     "failback_name",
@@ -39,6 +39,7 @@ const EARLIER: [&str; 13] = [
     "old_slot",
     "release",
     "original",
+    "version",
 ];
 
 type Words = BTreeSet<String>;
@@ -75,7 +76,9 @@ fn record_context(text: &str, seen: &mut BTreeMap<String, BTreeSet<Words>>) {
     let Ok(Value::Object(context)) = serde_json::from_str(context) else {
         panic!("{template}: {context}")
     };
-    let words = context.keys().filter(|key| *key != "parts").cloned().collect();
+    // The renderer adds these to the contexts.
+    let is_added = |key: &str| matches!(key, "parts" | "omitted_parts");
+    let words = context.keys().filter(|key| !is_added(key)).cloned().collect();
     seen.entry(template.to_owned()).or_default().insert(words);
     for part in context
         .get("parts")

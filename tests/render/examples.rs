@@ -196,7 +196,7 @@ fn every_file_that_a_page_names_is_there() {
 }
 
 /// These are written into a ConfigMap or a command of another file.
-const INSIDE: [&str; 20] = [
+const INSIDE: [&str; 29] = [
     "patroni/kubernetes/haproxy.cfg.tera",
     "patroni/kubernetes/haproxy-reload.sh.tera",
     "patroni/kubernetes/haproxy-stop.sh.tera",
@@ -214,9 +214,18 @@ const INSIDE: [&str; 20] = [
     "patroni/kubernetes/verify.sh.tera",
     "redis/handover.sh.tera",
     "redis/probe.sh.tera",
+    "redis/users.sh.tera",
+    "redis/sentinel/haproxy.cfg.tera",
+    "redis/sentinel/router-login.cfg.tera",
     "redis/start.sh.tera",
     "redis/sentinel/handover.sh.tera",
     "redis/sentinel/pod-start.sh.tera",
+    "redis/standalone/backup.sh.tera",
+    "redis/standalone/cli.sh.tera",
+    "redis/standalone/probe.sh.tera",
+    "redis/standalone/restore.sh.tera",
+    "redis/standalone/server.redis.tera",
+    "redis/standalone/start.sh.tera",
 ];
 
 #[test]
@@ -240,7 +249,7 @@ fn every_template_of_the_data_tier_is_shown_by_an_example() {
     let mut open: Vec<String> = used.iter().cloned().collect();
     while let Some(name) = open.pop() {
         let included = templates[&name]
-            .split("{% include \"")
+            .split(" include \"")
             .skip(1)
             .filter_map(|rest| rest.split('"').next());
         open.extend(

@@ -120,7 +120,7 @@ fn a_message_says_what_to_write_instead() {
         "`B: {secret: api, key: token}`",
         "use `postgres.main: {}`",
         "define a destination under `backup` and refer to it: `backup.NAME`",
-        "with `consensus: {kind: kubernetes}` it needs neither etcd nor a router",
+        "`hagen render` then writes the build commands to global/images",
     ] {
         assert!(
             messages.iter().any(|messages| messages.contains(fix)),

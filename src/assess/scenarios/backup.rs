@@ -7,7 +7,7 @@ use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::RecoveryResource::Backup;
 use crate::assess::requirement::Requirement;
 use crate::assess::survival::LostRegions;
-use crate::assess::survival::backup::{passphrase_requirement, postgres_backup, redis_backup};
+use crate::assess::survival::backup::{outlives_machines, passphrase_requirement, postgres_backup, redis_backup};
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::ItemRef;
 use crate::blueprint::postgres_settings::archive_timeout;
@@ -102,6 +102,16 @@ pub(crate) fn snapshot_loss(store: &SystemPart<'_, Redis>) -> Option<Derivation>
             age.requiring([made])
         }
     })
+}
+
+/// The data loss if a shard has no instance left: the age of the last snapshot, which must not be on a lost machine.
+pub(super) fn whole_shard_loss(store: &SystemPart<'_, Redis>) -> Option<Derivation> {
+    let loss = snapshot_loss(store)?;
+    let destinations = match &store.spec.backup {
+        Some(backup) => backup.to.as_slice(),
+        None => &[],
+    };
+    Some(loss.requiring(outlives_machines(store.blueprint, destinations)))
 }
 
 /// A restore that lacks its backup.

@@ -30,6 +30,7 @@ mod postgres;
 mod probes;
 mod propagation;
 mod redis;
+mod redis_standalone;
 mod region;
 mod relocation;
 mod rescheduling;

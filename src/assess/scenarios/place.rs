@@ -317,7 +317,10 @@ pub(crate) fn control_plane(system: &System<'_>) -> Vec<FaultCase> {
         .chain(map_effects(
             system.redis().filter(|store| store.on_kubernetes()),
             move |store| {
-                if and_node {
+                if and_node && store.spec.is_standalone() {
+                    // Only Kubernetes can replace the one pod.
+                    without_api(store, true).with_loss(redis::loss_effect(store, Hit::Nodes(1)).loss)
+                } else if and_node {
                     redis::loss_effect(store, Hit::Nodes(1))
                 } else {
                     without_api(store, false).with_loss(keeps_data(store).then(intact_data))

@@ -3,14 +3,15 @@
 use super::case::{Effect, FaultCase};
 use super::hit::{CopyPlacement, Hit};
 use super::system::{System, SystemPart};
-use super::{backup, decision, restores};
+use super::{backup, decision, redis_standalone, restores};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::people::Alarm;
-use crate::assess::survival::backup::{outlives_machines, restarts_empty};
+use crate::assess::survival::backup::restarts_empty;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::placement::zone_losses;
 use crate::blueprint::redis_failover::RedisTimers;
+use crate::blueprint::redis_router::{LONGEST_SWITCH, TAKEOVER_DELAY};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Redis, Region};
 use crate::plan::alert_timing;
@@ -30,11 +31,35 @@ pub(crate) fn home_region<'a>(store: &RedisPart<'a>) -> &'a Region {
 }
 
 pub(crate) fn failover_time(store: &RedisPart<'_>) -> Derivation {
-    election_time(
+    let election = election_time(
         store,
         RedisTimers::new(&store.spec),
         ["nodeTimeout", "sentinel.failoverTimeout"],
-    )
+    );
+    if !store.blueprint.has_redis_router(store) {
+        return election;
+    }
+
+    election.then(Term::new(
+        "redis-router",
+        "the routers switch to the new primary",
+        Time::between(TAKEOVER_DELAY, LONGEST_SWITCH),
+        "3.5 s until the votes for the former primary have expired, and up to 2 s of polling (X-RD-30)",
+    ))
+}
+
+/// The outage if Redis recovers by itself. A lost node may also have run a router, and the Service sends clients to
+/// that router until Kubernetes notices the loss.
+fn recovery_time(store: &RedisPart<'_>, hit: Hit<'_>) -> Derivation {
+    let failover = failover_time(store);
+    if matches!(hit, Hit::Primaries(_)) || !store.blueprint.has_redis_router(store) {
+        return failover;
+    }
+
+    let timeout = store
+        .constant_term(constant::REDIS_CLIENT_TIMEOUT)
+        .with_description("a request to the lost router times out");
+    failover.in_parallel(super::service::node_detection(store).then(timeout))
 }
 
 /// The failover of any Redis, whose fields with these names set the timers.
@@ -151,11 +176,14 @@ pub(crate) fn loss_effect(store: &RedisPart<'_>, hit: Hit<'_>) -> Effect {
     if let Some(managed) = store.blueprint.managed_store(&store.item) {
         return super::managed::loss_effect(store, &managed, hit, backup::keeps_data(store));
     }
+    if store.spec.is_standalone() {
+        return redis_standalone::loss_effect(store, home_region(store), hit);
+    }
 
     let survivors = fewest_shard_survivors(store, hit);
     let loses_shard = survivors == 0;
     let loss = if loses_shard {
-        whole_shard_loss(store)
+        backup::whole_shard_loss(store)
     } else if restarts_empty(store) && matches!(hit, Hit::Primaries(_)) {
         empty_restart_loss(store)
     } else {
@@ -163,7 +191,7 @@ pub(crate) fn loss_effect(store: &RedisPart<'_>, hit: Hit<'_>) -> Effect {
     };
 
     let Some(repair) = failover_blocker(store, hit, survivors) else {
-        return Effect::new(failover_time(store)).with_loss(loss);
+        return Effect::new(recovery_time(store, hit)).with_loss(loss);
     };
 
     let restore = if loses_shard { shard_restore(store, hit) } else { None };
@@ -183,16 +211,6 @@ fn fewest_shard_survivors(store: &RedisPart<'_>, hit: Hit<'_>) -> usize {
         .map(|zones| CopyPlacement::in_zones(zones).min_remaining(hit))
         .min()
         .unwrap_or_default()
-}
-
-/// The data loss if a shard has no instance left: the age of the last snapshot, which must not be on a lost machine.
-fn whole_shard_loss(store: &RedisPart<'_>) -> Option<Derivation> {
-    let loss = backup::snapshot_loss(store)?;
-    let destinations = match &store.spec.backup {
-        Some(backup) => backup.to.as_slice(),
-        None => &[],
-    };
-    Some(loss.requiring(outlives_machines(store.blueprint, destinations)))
 }
 
 /// The data loss if a primary without persistence fails. Either a replica takes over, or the primary restarts first
@@ -239,6 +257,10 @@ fn shard_restore(store: &RedisPart<'_>, hit: Hit<'_>) -> Option<Derivation> {
 
 /// A primary is cut off and goes on taking writes, which are dropped later.
 pub(crate) fn partition_effect(store: &RedisPart<'_>) -> Effect {
+    if store.spec.is_standalone() {
+        // No second primary appears, and Kubernetes cannot tell a node that is cut off from a lost node.
+        return loss_effect(store, Hit::Nodes(1));
+    }
     let effect = loss_effect(store, Hit::Primaries(1));
     if !store.is_self_hosted() || !backup::keeps_data(store) {
         return effect;
@@ -264,12 +286,17 @@ pub(crate) fn partition_effect(store: &RedisPart<'_>) -> Effect {
 pub(crate) fn primary_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let cases = |store: RedisPart<'_>| {
         let effect = |count| [(store.item.clone(), loss_effect(&store, Hit::Primaries(count)))];
+        let first = if store.spec.is_standalone() {
+            "the only server crashes"
+        } else {
+            "a primary is lost"
+        };
         let next = match store.spec.replicas_per_shard {
             0 => "its replacement is lost, too",
             _ => "the promoted replica is lost, too",
         };
         [
-            FaultCase::new("a primary is lost", effect(1)),
+            FaultCase::new(first, effect(1)),
             FaultCase::second_failure(next, effect(2)),
         ]
         .map(|case| case.with_subject(&store.item))

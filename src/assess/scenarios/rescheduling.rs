@@ -234,6 +234,11 @@ fn eviction_time(pods: &SystemPart<'_, Service>, site: PodSite<'_>) -> Derivatio
     if site.lost_zones.is_empty() {
         return toleration.into();
     }
+    toleration.then(eviction_queue(pods, site.lost_zones))
+}
+
+/// The wait until Kubernetes has reached the last node of a lost zone.
+pub(super) fn eviction_queue<T>(pods: &SystemPart<'_, T>, lost_zones: &[&str]) -> Term {
     let region = &pods.region.spec;
     let at = path!["regions", &pods.region.name, "nodes", "count"];
     let each = region.nodes.map_or(4, |nodes| {
@@ -246,17 +251,17 @@ fn eviction_time(pods: &SystemPart<'_, Service>, site: PodSite<'_>) -> Derivatio
         .iter()
         .flat_map(|cluster| &cluster.nodes);
     let listed = listed
-        .filter(|it| it.zone.as_deref() == site.lost_zones.last().copied())
+        .filter(|it| it.zone.as_deref() == lost_zones.last().copied())
         .count() as u64;
     let each = if listed > 0 { listed } else { each };
     let time = Time::between(0, each.saturating_sub(1) * 10_000);
     let source = "10 s for each further node of the zone (F-K8-03)";
     let queue = Term::new("eviction", "other lost nodes are evicted first", time, source);
-    toleration.then(match region.nodes {
+    match region.nodes {
         _ if listed > 0 => queue.with_input(&path!["cluster", "nodes"], format!("{listed} in the zone")),
         Some(nodes) => queue.with_input(&at, nodes.count),
         None => queue.with_input(&at, UNSET).mark_assumed("four nodes in each zone"),
-    })
+    }
 }
 
 /// The steps from the detection of the loss until `wanted` pods run again.

@@ -11,6 +11,7 @@ use crate::blueprint::{Postgres, PostgresRuntime, Redis};
 use crate::plan::alert_timing;
 
 /// Applies a fault that destroys no data to each self-hosted store; with `needs_tls`, only to those with TLS.
+/// Any other fault is one of disks, and spares a Redis without a volume.
 fn store_effects(
     system: &System<'_>,
     needs_tls: bool,
@@ -22,7 +23,8 @@ fn store_effects(
         .filter(|cluster| cluster.is_self_hosted() && (!needs_tls || cluster.spec.tls.is_some()));
     let stores = system
         .redis()
-        .filter(|store| store.is_self_hosted() && (!needs_tls || store.spec.tls.is_some()));
+        .filter(|store| store.is_self_hosted() && (!needs_tls || store.spec.tls.is_some()))
+        .filter(|store| needs_tls || store.spec.has_volume());
     map_effects(clusters, |cluster| of_postgres(cluster).with_loss(intact_data()))
         .chain(map_effects(stores, |store| {
             of_redis(store).with_loss(keeps_data(store).then(intact_data))
@@ -42,13 +44,22 @@ fn full_disk_effect<T>(store: &SystemPart<'_, T>, alarm: Alarm, can_grow: bool) 
     )
 }
 
+fn full_redis_disk_effect(store: &SystemPart<'_, Redis>, can_grow: bool) -> Effect {
+    let effect = full_disk_effect(store, Alarm::new(alert_timing::REDIS_PERSISTENCE_FAILING), can_grow);
+    if store.spec.is_standalone() {
+        Effect::new(effect.outage).note("This time assumes that the disk fills without warning.")
+    } else {
+        effect
+    }
+}
+
 pub(crate) fn full_disk(system: &System<'_>) -> Vec<FaultCase> {
     let effects = |can_grow| {
         store_effects(
             system,
             false,
             |cluster| full_disk_effect(cluster, postgres::leaderless_alarm(cluster), can_grow),
-            |store| full_disk_effect(store, Alarm::new(alert_timing::REDIS_PERSISTENCE_FAILING), can_grow),
+            |store| full_redis_disk_effect(store, can_grow),
         )
     };
     vec![

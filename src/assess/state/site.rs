@@ -232,7 +232,8 @@ impl<'a> DamagedRegion<'a> {
     /// The blueprint field of a workload. The shards of a Redis datastore share a field, so they are numbered from 0.
     fn workload_name(&self, component: &Component) -> String {
         let name = component.origin.to_string();
-        if component.id.kind != Kind::RedisNode {
+        let redis = self.blueprint.redis(component.item());
+        if component.id.kind != Kind::RedisNode || redis.is_some_and(|redis| redis.spec.is_standalone()) {
             return name;
         }
 

@@ -231,6 +231,10 @@ fn redis_state(site: &DamagedRegion<'_>, redis: &Redis) -> Serving {
     let Some(instances) = site.tally(Kind::RedisNode, &redis.name) else {
         return Serving::placed_by_others(name);
     };
+    if spec.is_standalone() {
+        let running = instances.running.describe_running(instances.before, "server");
+        return Serving::new(name, Survival::from_count(instances.running, 1), running);
+    }
 
     let nodes = site.blueprint.redis_nodes(redis, region);
     let shards: Vec<_> = nodes
@@ -258,6 +262,13 @@ fn redis_state(site: &DamagedRegion<'_>, redis: &Redis) -> Serving {
         quorum
     };
     check_shards(&mut store, redis, &shards);
+    if let Some(routers) = site.tally(Kind::RedisRouter, &redis.name) {
+        store.degrade_to(quorum, "the routers need a majority of the sentinels (X-RD-30)");
+        store.degrade_to(
+            Survival::from_count(routers.running, 1),
+            routers.running.describe_running(routers.before, "router"),
+        );
+    }
 
     // A failover moves primaries between zones, which decides whether the cluster survives the next loss (X-RD-6).
     for zone in region.spec.zones.iter().filter(|zone| !site.damage.is_zone_lost(zone)) {

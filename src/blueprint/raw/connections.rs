@@ -117,7 +117,7 @@ pub struct Router {
     /// The kind of router.
     #[serde(default)]
     pub kind: RouterKind,
-    /// The HAProxy image on Kubernetes; required with `consensus: {kind: etcd}`.
+    /// The HAProxy image on Kubernetes. With `consensus: {kind: etcd}`, the default is the official image of 3.0.
     /// With `kind: kubernetes` and no image, the Services select pods by the role label that Patroni sets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,

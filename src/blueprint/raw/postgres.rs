@@ -55,7 +55,7 @@ pub struct Postgres {
     #[schemars(extend("examples" = [3]))]
     pub members: Option<u32>,
     /// The image of the instances; required for Patroni on Kubernetes, with PostgreSQL, Patroni and pgBackRest.
-    /// With CloudNativePG the default is that project's image of `version`.
+    /// With CloudNativePG the default is that project's image of `version` from August 2026, which never changes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
     /// The replication mode, which determines when a commit is acknowledged.
@@ -74,7 +74,7 @@ pub struct Postgres {
     /// The connection pool in front of the cluster.
     #[serde(default)]
     pub pool: Pool,
-    /// The router that sends clients to the primary. It runs on hosts, and on Kubernetes if it has an image.
+    /// The router that sends clients to the primary. It runs on hosts, and on Kubernetes with etcd or an `image`.
     #[serde(default)]
     pub router: Router,
     /// The volume of each instance; required on Kubernetes, ignored on hosts.
@@ -301,7 +301,7 @@ pub struct Consensus {
     #[schemars(range(min = 1, max = 7))]
     #[schemars(extend("examples" = [3]))]
     pub members: Option<u32>,
-    /// The image of etcd on Kubernetes.
+    /// The image of etcd on Kubernetes. Default: that project's image of 3.5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
     /// The volume of each etcd member on Kubernetes. Default: 4Gi. Ignored on hosts.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use super::{AbsolutePath, Cron, Host, Image, Name, Reference, Requests, SecretRef, Storage, StorePlatform, StoreTls};
 use crate::blueprint::units::{Bytes, Duration};
@@ -35,7 +36,7 @@ pub struct Redis {
     /// The provider's replicas in other regions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cross_region: Option<super::RedisCrossRegion>,
-    /// A cluster of shards, one primary under Sentinel, or one instance at a provider.
+    /// A cluster of shards, one primary under Sentinel, one standalone server, or one instance at a provider.
     #[serde(default)]
     pub topology: Topology,
     /// The number of primaries that share the slots.
@@ -45,7 +46,7 @@ pub struct Redis {
     #[schemars(range(min = 1, max = 100))]
     #[schemars(extend("examples" = [3]))]
     pub shards: Option<u32>,
-    /// The number of replicas of each primary.
+    /// The number of replicas of each primary. Under Sentinel on Kubernetes, the default is 2.
     #[serde(default = "one")]
     #[schemars(range(min = 0, max = 5))]
     pub replicas_per_shard: u32,
@@ -63,7 +64,7 @@ pub struct Redis {
     /// Settings for persistence to disk.
     #[serde(default)]
     pub persistence: Persistence,
-    /// The image of the nodes; required on Kubernetes.
+    /// The image of the nodes on Kubernetes, with Redis or Valkey. Default: the official image of Redis 7.4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
     /// The amount of data that one node may store (`maxmemory`); request and limit leave room for the fork.
@@ -146,6 +147,17 @@ impl Redis {
         }
     }
 
+    /// Whether it is one server that hagen renders. The resolver allows that only as `topology: standalone`.
+    pub(crate) fn is_standalone(&self) -> bool {
+        self.topology == Topology::Instance && self.platform == StorePlatform::Kubernetes
+    }
+
+    /// Whether its pods have volumes. Only a standalone server without persistence has nothing to keep.
+    pub(crate) fn has_volume(&self) -> bool {
+        let persistence = &self.persistence;
+        !self.is_standalone() || persistence.append_fsync != AppendFsync::Never || !persistence.snapshots.is_empty()
+    }
+
     /// Whether Sentinel decides which node is the primary.
     pub fn is_sentinel(&self) -> bool {
         self.topology == Topology::Sentinel
@@ -162,6 +174,7 @@ fn default_account() -> String {
 /// The topology of the Redis nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(transform = add_standalone)]
 pub enum Topology {
     /// Redis Cluster.
     #[default]
@@ -169,7 +182,15 @@ pub enum Topology {
     /// One primary with replicas, under Sentinel.
     Sentinel,
     /// One primary with replicas behind one address, at a provider.
+    #[serde(alias = "standalone")]
     Instance,
+}
+
+/// The schema does not list an alias by itself.
+fn add_standalone(schema: &mut schemars::Schema) {
+    if let Some(Value::Array(values)) = schema.get_mut("oneOf") {
+        values.push(json!({"const": "standalone", "description": "One server on Kubernetes, for any client."}));
+    }
 }
 
 /// The sentinels agree that the primary has failed, and promote a replica.

@@ -98,24 +98,13 @@ impl Resolver<'_> {
     }
 
     fn check_patroni_pods(&mut self, at: &Path, spec: &raw::Postgres) {
-        let etcd = spec.consensus.kind == raw::ConsensusKind::Etcd;
         let pool = spec.pool.kind == raw::PoolKind::Pgbouncer;
         let images = [
             (spec.image.is_none(), at.key("image"), "members"),
             (
-                etcd && spec.consensus.image.is_none(),
-                at.key("consensus").key("image"),
-                "etcd",
-            ),
-            (
                 pool && spec.pool.image.is_none(),
                 at.key("pool").key("image"),
                 "the pool",
-            ),
-            (
-                etcd && spec.router.image.is_none(),
-                at.key("router").key("image"),
-                "the router",
             ),
         ];
         let missing: Vec<_> = images
@@ -126,17 +115,14 @@ impl Resolver<'_> {
             let what: Vec<&str> = missing.iter().map(|(_, _, what)| *what).collect();
             let paths: Vec<&Path> = missing.iter().map(|(_, path, _)| path).collect();
             let place = if paths.len() == 1 { first.clone() } else { at.clone() };
-            let mut fix = images_fix(at, &paths);
-            if spec.cross_region.is_none() && what.iter().any(|what| matches!(*what, "etcd" | "the router")) {
-                fix.push_str("; with `consensus: {kind: kubernetes}` it needs neither etcd nor a router");
-            }
+            let fix = images_fix(at, &paths);
             let title = format!("{} missing", names_of_images(&what));
             let problem = Diagnostic::error("BP041", Place::Key(place), title)
                 .rests_on(at.key("manager"))
                 .rests_on(at.key("platform"))
                 .rests_on(at.key("consensus").key("kind"))
                 .rests_on(at.key("pool").key("kind"))
-                .because("every container on Kubernetes needs an image")
+                .because("no project publishes a suitable image, so you must build your own")
                 .fix(fix);
             self.problems.push(problem);
         }
@@ -720,7 +706,7 @@ fn replica_region_fix(region: &str, regions: &[&str], cross: &raw::CrossRegion) 
     }
 }
 
-/// `the image of etcd is`, `the images of etcd and the router are`.
+/// `the image of the pool is`, `the images of members and the pool are`.
 fn names_of_images(what: &[&str]) -> String {
     match what {
         [only] => format!("the image of {only} is"),
@@ -737,22 +723,19 @@ pub(super) fn image_fix(cluster: &Path, image: &Path) -> String {
 fn images_fix(cluster: &Path, images: &[&Path]) -> String {
     let snippet = |image: &&Path| {
         let inner = &image.steps()[cluster.steps().len()..];
-        let nested = inner
-            .iter()
-            .rev()
-            .fold("REGISTRY/NAME:TAG@sha256:DIGEST".to_owned(), |inside, step| {
-                let Step::Key(key) = step else { return inside };
-                if inside.starts_with("REGISTRY") {
-                    format!("{key}: {inside}")
-                } else {
-                    format!("{key}: {{{inside}}}")
-                }
-            });
+        let nested = inner.iter().rev().fold("REGISTRY/NAME:TAG".to_owned(), |inside, step| {
+            let Step::Key(key) = step else { return inside };
+            if inside.starts_with("REGISTRY") {
+                format!("{key}: {inside}")
+            } else {
+                format!("{key}: {{{inside}}}")
+            }
+        });
         format!("`{nested}`")
     };
     let all: Vec<String> = images.iter().map(snippet).collect();
     format!(
-        "add {} under `{cluster}`; `crane digest IMAGE` prints the digest",
+        "add {} under `{cluster}`; `hagen render` then writes the build commands to global/images",
         all.join(", ")
     )
 }

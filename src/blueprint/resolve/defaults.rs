@@ -48,7 +48,7 @@ impl Resolver<'_> {
                 cluster.platform,
                 raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts
             );
-            if cluster.shards.is_none() && rendered {
+            if cluster.shards.is_none() && rendered && !cluster.is_standalone() {
                 let because = if cluster.is_sentinel() {
                     "Sentinel: one primary"
                 } else {
@@ -66,7 +66,7 @@ impl Resolver<'_> {
                 let because = "`memory` / 0.6: pages that change during a fork are copied (R-RD-15)";
                 self.record_derived(&at.key("memory"), Redis::node_memory(cluster), because);
             }
-            if cluster.platform == raw::StorePlatform::Kubernetes && cluster.storage.is_none() {
+            if cluster.platform == raw::StorePlatform::Kubernetes && cluster.storage.is_none() && cluster.has_volume() {
                 let size = Redis::volume_size(cluster);
                 let because = "five times `memory`: room for the append-only file, its rewrite and two snapshots";
                 self.record_derived(&path!["redis", name, "storage", "size"], size, because);

@@ -124,9 +124,10 @@ impl Resolver<'_> {
             for (field, _, advice) in written.into_iter().filter(|(_, is_written, _)| *is_written) {
                 self.reject_managed_field(at.key(field), at.key("platform"), title(field), advice);
             }
-            if own.topology == raw::Topology::Instance {
-                let fix =
-                    AdvisedTopology::Sentinel.advise("name the provider in `platform`, or set `topology: sentinel`");
+            let is_standalone = self.extensions.redis_topologies.is_standalone(name.as_str());
+            if own.topology == raw::Topology::Instance && !is_standalone {
+                let fix = AdvisedTopology::Sentinel
+                    .advise("name the provider in `platform`, set `topology: standalone`, or set `topology: sentinel`");
                 let advice = (
                     "without a provider, nothing would promote a replica or move the address",
                     fix.as_str(),

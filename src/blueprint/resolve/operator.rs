@@ -229,7 +229,7 @@ impl Resolver<'_> {
             .next()
             .and_then(|digits| digits.parse::<u32>().ok());
         let place = Place::Value(at.key("image"));
-        // Without `image`, such a Cluster would get the operator's default instead of hagen's.
+        // Such a Cluster already runs, so the advice must not be another kind of image.
         let keeps_pods = merged.keeps(KeptGroup::Pods);
         if major != Some(spec.version) {
             let title = format!(
@@ -240,10 +240,11 @@ impl Resolver<'_> {
                 Diagnostic::error("BP407", place, title)
                     .rests_on(at.key("version"))
                     .because("the operator reads the version from the tag, and upgrades the data when it rises")
-                    .fix(if keeps_pods {
-                        "make the tag and `version` agree"
-                    } else {
-                        "leave `image` out, or make the tag and `version` agree"
+                    .fix(match cloudnative::current_image(spec.version) {
+                        Some(image) if !keeps_pods => {
+                            format!("set `image: {image}`, or make the tag and `version` agree")
+                        }
+                        _ => "make the tag and `version` agree".to_owned(),
                     }),
             );
         } else if !keeps_pods

@@ -34,6 +34,8 @@ impl Resolver<'_> {
     fn resolve_redis_store(&mut self, name: &str, spec: &raw::Redis) -> Redis {
         let at = path!["redis", name];
         self.check_tier_exists(&at, spec.tier.as_ref());
+        self.check_standalone(&at, name, spec);
+        self.check_redis_access(&at, name, spec);
         let rendered = matches!(
             spec.platform,
             raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts
@@ -46,7 +48,7 @@ impl Resolver<'_> {
                     "a Redis Cluster needs at least three shards",
                 )
                 .because("with fewer primaries, losing one leaves no majority (F-RD-07, R-RD-04)")
-                .fix("set `shards: 3` or more"),
+                .fix("set `shards: 3` or more; for one server, replace `shards` with `topology: standalone`"),
             );
         }
         if spec.min_replicas_to_write > 0 && spec.min_replicas_to_write >= spec.replicas_per_shard {
@@ -256,7 +258,7 @@ impl Resolver<'_> {
 
     /// The bus port defaults to the client port + 10000.
     fn check_bus_port(&mut self, at: &Path, spec: &raw::Redis) {
-        if spec.is_sentinel() {
+        if spec.topology != raw::Topology::Cluster {
             return;
         }
         let all_have_own = !spec.hosts.is_empty() && spec.hosts.values().all(|host| host.ports.is_some());
@@ -295,18 +297,6 @@ impl Resolver<'_> {
             );
         }
         self.check_redis_backup_job(at, spec);
-        if spec.image.is_none() {
-            self.problems.push(
-                Diagnostic::error(
-                    "BP041",
-                    Place::Key(at.key("image")),
-                    "the image of the nodes is missing",
-                )
-                .rests_on(at.key("platform"))
-                .because("every container on Kubernetes needs an image")
-                .fix(image_fix(at, &at.key("image"))),
-            );
-        }
         if !spec.hosts.is_empty() {
             self.problems.push(
                 Diagnostic::error(

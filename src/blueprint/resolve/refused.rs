@@ -132,12 +132,21 @@ impl Resolver<'_> {
         }
         for cluster in redis.iter().filter(|c| c.on_kubernetes()) {
             let at = path!["redis", &cluster.name];
-            let regions = self.regions.iter().filter(|region| cluster.in_region(region));
+            // The workload of a standalone server has the name of its Service, which is checked below.
+            let has_nodes = !cluster.spec.is_standalone();
+            let regions = self
+                .regions
+                .iter()
+                .filter(|region| has_nodes && cluster.in_region(region));
             for region in regions.filter(|region| !region.spec.zones.is_empty()) {
                 let layout = self.extensions.redis_layout(&cluster.name, &region.name);
                 for node in cluster.placement(region).nodes(layout) {
                     taken.entry(node.name).or_insert((at.clone(), true));
                 }
+            }
+            if self.extensions.has_redis_router(self.spec, &cluster.name) {
+                let router = crate::blueprint::names::redis_router(&cluster.name);
+                taken.entry(router).or_insert((at.clone(), true));
             }
             let shards = (0..cluster.spec.shards()).map(|shard| format!("shard-{shard}"));
             for suffix in REDIS_OBJECTS.iter().map(ToString::to_string).chain(shards) {

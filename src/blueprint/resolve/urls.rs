@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Resolver;
+use crate::blueprint::redis_router::address_advice;
 use crate::blueprint::{NeedTarget, Service, names};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
@@ -71,13 +72,17 @@ impl Resolver<'_> {
                 let is_self_hosted = |store: &&crate::blueprint::raw::Redis| {
                     crate::blueprint::vendor::Vendor::for_redis(store).is_none()
                 };
-                if store.filter(is_self_hosted).is_some_and(|store| store.is_sentinel()) {
+                if let Some(store) = store.filter(is_self_hosted)
+                    && store.is_sentinel()
+                    && !self.extensions.has_redis_router(self.spec, &need.name)
+                {
+                    let advice = address_advice(&need.name, store);
                     let prefix = names::env_prefix(&need.name);
                     self.problems.push(
                         Diagnostic::error("BP431", place, format!("`{}` has no URL", need.reference))
                             .because("only the sentinels know which node is the primary")
                             .fix(format!(
-                                "leave `env` out, and read {prefix}_SENTINELS and {prefix}_SENTINEL_MASTER"
+                                "leave `env` out, and read {prefix}_SENTINELS and {prefix}_SENTINEL_MASTER; or {advice}"
                             )),
                     );
                 }

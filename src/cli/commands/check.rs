@@ -137,8 +137,14 @@ fn check_blueprints(
         }
     }
     let mut note = mark_known_findings(args, &inputs, &mut runs, flags, &checker, output)?;
+    let mut noted = HashSet::new();
     let checked = |run: BlueprintRun| CheckedInput {
         fails: run.fails(flags),
+        notes: note
+            .take()
+            .into_iter()
+            .chain(topology_notes(&run, &mut noted))
+            .collect(),
         fail_on: files::fail_on(
             flags.fail_on,
             run.loaded.blueprint.map(|blueprint| blueprint.spec.policy.fail_on),
@@ -147,9 +153,33 @@ fn check_blueprints(
         document: run.loaded.document,
         findings: run.findings,
         gaps: Vec::new(),
-        notes: note.take().into_iter().collect(),
     };
     Ok(runs.into_iter().map(checked).collect())
+}
+
+/// A note for each Redis that is a cluster only by default. `noted` has those of the earlier environments.
+///
+/// It is no finding, because even an info would fail a blueprint that passes with `--fail-on info`.
+fn topology_notes(run: &BlueprintRun, noted: &mut HashSet<String>) -> Vec<String> {
+    let Some(blueprint) = &run.loaded.blueprint else {
+        return Vec::new();
+    };
+    let mut notes = Vec::new();
+    for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted()) {
+        let name = &redis.name;
+        if blueprint.extensions().redis_topologies.is_unwritten(name) && noted.insert(name.clone()) {
+            let others = if redis.on_kubernetes() {
+                "`standalone` (one server) or `sentinel` (failover)"
+            } else {
+                "`sentinel`"
+            };
+            notes.push(format!(
+                "note: `redis.{name}.topology` is not set, so its clients must support Redis Cluster. If they do, set \
+                 it to `cluster`. Otherwise set it to {others}."
+            ));
+        }
+    }
+    notes
 }
 
 /// Reads the blueprint's files, skipping the baseline.

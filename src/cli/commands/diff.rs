@@ -73,6 +73,7 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
             terraform: &terraform,
             datastores,
             previous: previous.as_ref(),
+            omitted: rendering::omitted_parts(&args.rendering, blueprint),
         },
         (options, args.manager()),
         Masks::showing_variables(args.show_variables),
@@ -222,7 +223,11 @@ fn report_readiness(stores: &[ready::StoreReadiness], output: &mut Console) {
 fn print_diff(args: &Diff, shown: &report::diff::DiffReport<'_>, gates: GateResults<'_>, output: &mut Console) {
     match args.format {
         DiffFormat::Human => {
-            let mut text = report::diff::human(shown, args.unified, output.colors_results());
+            let mut text = if args.unified || output.is_verbose() {
+                report::diff::human(shown, args.unified, output.colors_results())
+            } else {
+                report::diff::brief_text(shown, output.colors_results())
+            };
             text.extend(
                 gates
                     .describe_regressions()

@@ -105,7 +105,7 @@ fn run_queries(
 }
 
 #[cfg(not(feature = "live"))]
-fn missing_feature(option: &str) -> Failure {
+pub(super) fn missing_feature(option: &str) -> Failure {
     Failure::new(format!(
         "this hagen was built without the clients that `{option}` needs"
     ))

@@ -25,6 +25,8 @@ mod overwrites;
 mod own;
 mod page;
 mod policy;
+#[cfg(feature = "live")]
+mod preflight;
 mod recover;
 mod render;
 mod rendering;
@@ -81,6 +83,10 @@ pub(crate) fn run(cli: &mut Cli, output: &mut Console) -> Result<ExitStatus, Fai
         Command::Rules(args) => rules::run(args, output),
         Command::Policy(args) => policy::run(args, output),
         Command::Render(args) => render::run(args, output),
+        #[cfg(feature = "live")]
+        Command::Preflight(args) => preflight::run(args, output),
+        #[cfg(not(feature = "live"))]
+        Command::Preflight(_) => Err(live::missing_feature("preflight").hint("build it with `--features live`")),
         Command::Diff(args) if args.manifests.paths.is_some() => manifests::run(args, output),
         Command::Diff(args) => diff::run(args, output),
         Command::Recover(args) => recover::run(args, output),

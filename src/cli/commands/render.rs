@@ -7,14 +7,16 @@ use super::stale::{self, CHANGES};
 use crate::blueprint::Blueprint;
 use crate::blueprint::load::Loaded;
 use crate::blueprint::version::VERSION;
+use crate::cli::args::skip::SkipValue;
 use crate::cli::args::{FindingsFormat, Render};
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure};
 use crate::diff::Masks;
 use crate::diff::fixed_fields::{self, FixedFieldEdit};
-use crate::diff::moves::{MOVE_HARM, RedisMoves};
+use crate::diff::moves::RedisMoves;
 use crate::document::NodeKind;
 use crate::env::Os;
+use crate::render::omission::OptionalPart;
 use crate::render::{ArtifactKind, ArtifactSet, Selection};
 use crate::report::{self, Format, Section};
 use crate::state::merge;
@@ -56,6 +58,7 @@ struct ChangedTree {
     root: PathBuf,
     /// A run with `--only`, `--skip` or `--region` may not write the README.
     has_readme: bool,
+    has_objects: bool,
     is_new: bool,
 }
 
@@ -81,7 +84,11 @@ fn next_steps(trees: &[ChangedTree]) -> String {
             readmes.join(", ")
         )
     };
-    format!("Nothing is applied yet. Next:\n  1. {review}\n  2. {read}")
+    let mut steps = format!("Nothing is applied yet. Next:\n  1. {review}\n  2. {read}");
+    if trees.iter().any(|tree| tree.is_new && tree.has_objects) {
+        steps.push_str("\n  3. Run `hagen preflight` on the blueprint: it says what the cluster still lacks.");
+    }
+    steps
 }
 
 /// Renders, verifies and writes one tree, and adds it to `changed_trees` if any of its files changed.
@@ -111,7 +118,7 @@ fn render_tree(
         format => output.print_findings(std::slice::from_ref(&section), format),
     }
     let VerifiedRender {
-        set,
+        mut set,
         objects,
         selection,
     } = rendering::render_verified(&args.rendering, blueprint)?;
@@ -121,6 +128,7 @@ fn render_tree(
         }
         return stream_objects(blueprint, &set, &selection, output);
     }
+    remove_omitted(args, blueprint, &mut set, output);
     let root = args.output.clone().unwrap_or_default();
     let request = Request {
         files: &set,
@@ -174,10 +182,27 @@ fn render_tree(
         changed_trees.push(ChangedTree {
             root,
             has_readme: set.contains_key(README),
+            has_objects: set.values().any(|artifact| artifact.kind == ArtifactKind::Kubernetes),
             is_new: is_first,
         });
     }
     Ok(ExitStatus::Ok)
+}
+
+fn remove_omitted(args: &Render, blueprint: &Blueprint, set: &mut ArtifactSet, output: &mut Console) {
+    let omitted = rendering::omitted_parts(&args.rendering, blueprint);
+    set.retain(|path, artifact| !omitted.covers(artifact.kind, path));
+
+    let skips_rules = args.rendering.skip.contains(&SkipValue::Part(OptionalPart::RuleFiles));
+    if skips_rules && !omitted.rule_files && blueprint.spec.prometheus().is_some() {
+        output.note("note: the rule files are not skipped, because Prometheus loads them (`flavour: files`)");
+    }
+    if let Some(monitoring) = blueprint.spec.any_monitoring().filter(|_| omitted.runbooks) {
+        output.note(&format!(
+            "note: the alerts link to {}; publish the runbooks there, from a render with `--skip none`",
+            report::one_line(monitoring.runbooks.as_str())
+        ));
+    }
 }
 
 /// Refuses output that an existing Patroni cluster cannot follow.
@@ -232,7 +257,7 @@ fn review_moves(
         return Ok(());
     }
     Err(EpochWriteError::Refused {
-        why: format!("this edit would move Redis nodes\n{nodes}\nnote: {MOVE_HARM}"),
+        why: format!("this edit would move Redis nodes\n{nodes}\nnote: {}", moves.harm()),
         fix: format!(
             "{}\nIf these nodes were never deployed, or you will delete their data, pass --move-nodes instead.",
             moves.advice()

@@ -11,6 +11,7 @@ use crate::cli::args::{self, Rendering};
 use crate::cli::output::Console;
 use crate::cli::{Failure, inputs};
 use crate::loading;
+use crate::render::omission::OmittedParts;
 use crate::render::{ArtifactSet, Object, Selection, render};
 use crate::report::Section;
 use crate::verify::verify;
@@ -38,6 +39,12 @@ pub(super) struct VerifiedRender {
     pub selection: Selection,
 }
 
+/// The parts that [`render_verified`] renders, but that the output directory does not have.
+pub(super) fn omitted_parts(args: &Rendering, blueprint: &Blueprint) -> OmittedParts {
+    let parts = Vec::from_iter(args.skip.iter().filter_map(|value| value.part()));
+    OmittedParts::new(blueprint, &parts)
+}
+
 /// Renders the selection, and fails if verification finds a problem.
 pub(super) fn render_verified(args: &Rendering, blueprint: &Blueprint) -> Result<VerifiedRender, Failure> {
     let is_stopped = |name: &String| blueprint.stopped.iter().any(|region| region.name == *name);
@@ -45,10 +52,11 @@ pub(super) fn render_verified(args: &Rendering, blueprint: &Blueprint) -> Result
         .iter()
         .filter(|region| !is_stopped(region))
         .try_for_each(|region| check_region(blueprint, region))?;
-    let engine = templates::load_engine(args.templates.as_deref())?;
+    let mut engine = templates::load_engine(args.templates.as_deref())?;
+    engine.omitted = omitted_parts(args, blueprint);
     let selection = Selection {
         only: args.only.clone(),
-        skip: args.skip.clone(),
+        skip: args.skip.iter().filter_map(|value| value.family()).collect(),
         regions: args.region.clone(),
     };
     let set = render(blueprint, &engine, &selection).map_err(|errors| templates::render_failure(&errors))?;

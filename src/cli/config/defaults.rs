@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use super::CliConfig;
 use crate::cli::args::manifests::ManifestArgs;
 use crate::cli::args::recover::Recover;
-use crate::cli::args::{Check, Cli, Command, FindingsFormat, parse_check_format};
+use crate::cli::args::skip::SkipValue;
+use crate::cli::args::{Check, Cli, Command, FindingsFormat, Rendering, parse_check_format};
 use crate::cli::chart_settings::ChartSettings;
 use crate::cli::excluded::Excluded;
 use crate::cli::output::Console;
@@ -31,6 +32,7 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
         Command::Assess(args) if !args.constants => (&args.blueprint.config, false),
         Command::Diff(args) => (&args.blueprint.config, false),
         Command::Graph(args) => (&args.blueprint.config, false),
+        Command::Preflight(args) => (&args.blueprint.config, false),
         Command::Recover(Recover::Plan(args)) if !args.again => (&args.blueprint.config, false),
         _ => return Ok(()),
     };
@@ -85,6 +87,7 @@ fn named_blueprint(command: &Command) -> &[PathBuf] {
         Command::Assess(args) => &args.blueprint.files,
         Command::Diff(args) => &args.blueprint.files,
         Command::Graph(args) => &args.blueprint.files,
+        Command::Preflight(args) => &args.blueprint.files,
         Command::Recover(Recover::Plan(args)) => &args.blueprint.files,
         _ => &[],
     }
@@ -114,6 +117,7 @@ fn unnamed_blueprint(command: &mut Command) -> Option<&mut Vec<PathBuf>> {
         Command::Validate(args) => &mut args.blueprint.files,
         Command::Assess(args) => &mut args.blueprint.files,
         Command::Graph(args) => &mut args.blueprint.files,
+        Command::Preflight(args) => &mut args.blueprint.files,
         Command::Check(args) if args.files.is_none() && !args.changed => &mut args.blueprint,
         _ => return None,
     };
@@ -126,6 +130,7 @@ fn missing_argument(command: &Command) -> Option<(&'static str, &'static str, &'
     const SYSTEM: (&str, &str, &str) = (BLUEPRINT.0, "its <FILE>, `--from SOURCE…` or `--live`", BLUEPRINT.2);
     Some(match command {
         Command::Validate(args) if args.blueprint.files.is_empty() => BLUEPRINT,
+        Command::Preflight(args) if args.blueprint.files.is_empty() => BLUEPRINT,
         Command::Assess(args) if args.blueprint.files.is_empty() && !args.constants => SYSTEM,
         Command::Diff(args) if args.manifests.paths.as_ref().is_some_and(Vec::is_empty) => {
             ("file", "`--files PATH…`", "`files: [PATH]`")
@@ -174,7 +179,7 @@ impl CliConfig {
             Command::Graph(args) => self.fill_blueprint(&mut args.blueprint.files),
             Command::Render(args) => {
                 self.fill_blueprint(&mut args.blueprint.files);
-                self.fill_path(&mut args.rendering.templates, settings.templates.as_ref());
+                self.fill_rendering(&mut args.rendering);
                 // A draft, or the blueprint without its overlays, must not take the place of the committed tree.
                 if self.is_blueprint(&args.blueprint.files) {
                     // A JSON document describes one tree, and not every environment has every region.
@@ -200,15 +205,28 @@ impl CliConfig {
             Command::Diff(args) if args.manifests.paths.is_some() => self.fill_manifests(&mut args.manifests),
             Command::Diff(args) => {
                 self.fill_blueprint(&mut args.blueprint.files);
-                self.fill_path(&mut args.rendering.templates, settings.templates.as_ref());
+                self.fill_rendering(&mut args.rendering);
                 args.field_manager = args.field_manager.take().or_else(|| settings.field_manager.clone());
             }
             Command::Recover(Recover::Plan(args)) => {
                 self.fill_blueprint(&mut args.blueprint.files);
                 self.fill_path(&mut args.templates, settings.templates.as_ref());
             }
+            Command::Preflight(args) => {
+                self.fill_blueprint(&mut args.blueprint.files);
+                self.fill_path(&mut args.templates, settings.templates.as_ref());
+            }
             Command::Check(args) => self.fill_check(args),
             _ => {}
+        }
+    }
+
+    fn fill_rendering(&self, args: &mut Rendering) {
+        self.fill_path(&mut args.templates, self.settings.templates.as_ref());
+        // A run that skips a family, as in `--skip dns`, must not bring the configured parts back.
+        if args.skip.iter().all(|value| value.family().is_some()) {
+            args.skip
+                .extend(self.settings.skip.iter().copied().map(SkipValue::Part));
         }
     }
 

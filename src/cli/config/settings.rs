@@ -16,6 +16,7 @@ use crate::cli::excluded::{Excluded, ExcludedNames};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Node;
 use crate::path;
+use crate::render::omission::OptionalPart;
 use crate::rules::policy;
 
 /// The defaults for hagen in this repository. Flags override them. Paths are relative to the directory of this file.
@@ -40,6 +41,9 @@ pub(crate) struct CliSettings {
     /// The directories that `hagen render` writes, by environment.
     #[schemars(extend("examples" = [{"staging": "out-staging"}]))]
     pub outputs: BTreeMap<String, String>,
+    /// The parts that the output directories leave out, as `--skip` of `hagen render` and `hagen diff`.
+    #[schemars(extend("examples" = [["alert-tests", "chaos"]]))]
+    pub skip: Vec<OptionalPart>,
     /// Templates to use instead of the built-in ones, as `--templates`.
     #[schemars(extend("examples" = ["templates"]))]
     pub templates: Option<String>,

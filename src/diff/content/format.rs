@@ -82,6 +82,7 @@ impl FileFormat {
                 ["global", "dns", "zone.json"] => Self::DnsZone,
                 ["global", "backups", "workflows", _] => Self::Workflow,
                 [.., "installs.json"]
+                | ["global", "images", _, "Containerfile"]
                 | ["global", "dns", "plan.tsv"]
                 | ["global", "dns", "health-checks", _]
                 | [_, "cloudnative-pg", _, "backup.yaml" | "restore.yaml"] => Self::Description,

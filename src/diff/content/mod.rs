@@ -9,6 +9,7 @@ pub(super) mod patroni;
 mod pgbackrest;
 mod presence;
 pub(super) mod redis;
+mod redis_users;
 mod routers;
 mod script_values;
 mod scripts;
@@ -28,7 +29,12 @@ pub(super) fn compare_entry(name: &str, before: &str, after: &str) -> Option<Vec
     let format = FileFormat::of_entry(name)?;
     let rating = match (before, after) {
         _ if before == after => return Some(Vec::new()),
-        ("", _) => presence::rate_addition(format, after),
+        ("", _) => {
+            let rating = presence::rate_addition(format, after);
+            let mut changes = vec![text_change("", before, after, rating)];
+            changes.extend(redis_users::compare_rules(before, after));
+            return Some(changes);
+        }
         (_, "") => presence::rate_last_removal(format, before),
         _ => return Some(compare_file(format, before, after, &TreePair::default())),
     };

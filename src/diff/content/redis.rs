@@ -91,7 +91,9 @@ pub(crate) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         "save" if !keeps_snapshots(edit)? => {
             loss("snapshots become less frequent or stop, so a restart can lose more writes")
         }
-        "shutdown-on-sigterm" => loss("with `nosave`, a node that is stopped takes no last snapshot"),
+        "shutdown-on-sigterm" if before.contains("nosave") || after.contains("nosave") => {
+            loss("with `nosave`, a node that is stopped takes no last snapshot")
+        }
         "stop-writes-on-bgsave-error" if after == "no" => loss("the node accepts writes that it cannot save"),
         "min-replicas-to-write" if edit.falls(0)? => loss("a primary that is cut off accepts writes, and loses them"),
         "maxmemory-policy" if after != "noeviction" => loss("after this change, keys are evicted when memory is full"),
@@ -116,6 +118,7 @@ pub(crate) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         "appendfsync"
         | "no-appendfsync-on-rewrite"
         | "save"
+        | "shutdown-on-sigterm"
         | "stop-writes-on-bgsave-error"
         | "min-replicas-to-write"
         | "maxmemory-policy"

@@ -8,6 +8,7 @@ use crate::diff::{Risk, RiskRating};
 use crate::verify::ini;
 
 const HAPROXY_SECTIONS: &str = "global defaults listen frontend backend resolvers";
+const SENTINEL_SECTION: &str = "backend.sentinel-";
 const HAPROXY_TUNING: &str = "maxconn log retries timeout balance stats clitcpka* srvtcpka* tcplog httplog dontlog* \
                               hard-stop-after grace hold";
 const PGBOUNCER_TUNING: &str = "default_pool_size min_pool_size reserve_pool_* max_* server_login_retry server_check_* \
@@ -37,10 +38,33 @@ pub(super) fn parse_haproxy(text: &str) -> Option<Value> {
     Some(settings)
 }
 
+/// The sections in which the router of Redis asks a sentinel.
+fn sentinel_sections(config: &Value) -> Vec<&String> {
+    let sections = config.as_object().into_iter().flat_map(Map::keys);
+    sections
+        .filter(|section| section.starts_with(SENTINEL_SECTION))
+        .collect()
+}
+
+/// Whether the edit belongs to a node that joins or leaves the router of Redis.
+fn follows_redis_nodes(edit: &SettingEdit<'_>) -> bool {
+    let lists_nodes = match edit.path {
+        [section] => section.starts_with(SENTINEL_SECTION),
+        [_, "server", _] => edit.is_added() || edit.is_removed(),
+        ["frontend.election", "acl" | "http-request"] | ["listen.primary", "tcp-request"] => true,
+        _ => false,
+    };
+    lists_nodes && sentinel_sections(edit.old) != sentinel_sections(edit.new)
+}
+
 pub(super) fn rate_haproxy(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let [before, after] = edit.texts().map(|line| line.replace(|c: char| c.is_ascii_digit(), ""));
     let without_units = |line: &str| line.replace(" ms", " s");
     Some(match edit.path {
+        _ if follows_redis_nodes(edit) => RiskRating::new(
+            Risk::RollingRestart,
+            "new routers replace the old routers once they have found the primary, and clients reconnect",
+        ),
         [section] if section.starts_with("listen.") && edit.is_added() => reload(),
         [_] | [_, "server"] if edit.is_removed() => RiskRating::new(
             Risk::Outage,
@@ -53,6 +77,7 @@ pub(super) fn rate_haproxy(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             .by("switch over first if it is the primary"),
         [_, "bind" | "source"] | [_, "server", _] => moved_address(),
         // Only intervals, counts or the allowed lag differ.
+        ["frontend.metrics", "acl" | "http-request"] if before == after => reload(),
         [_, "default-server"] | [_, "option", "httpchk"] if without_units(&before) == without_units(&after) => reload(),
         [_, "default-server"] if before.contains("check-ssl") != after.contains("check-ssl") => changed_login(),
         [_, "option", "httpchk"] if !edit.is_removed() => RiskRating::new(

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::redis_users;
 use super::script_values::{ScriptValues, read_assignments, read_script};
 use super::settings::{
     SettingEdit, changed_login, changed_passphrase, comments_only, compare_settings, is_listed, items_beyond,
@@ -31,15 +32,16 @@ enum ScriptRole {
 /// The templates of each role.
 const ROLES: [(ScriptRole, &str); 5] = [
     (ScriptRole::Secrets, "machines/secrets"),
-    (ScriptRole::Backup, "redis/backup exports/*"),
+    (ScriptRole::Backup, "redis/backup redis/standalone/backup exports/*"),
     (ScriptRole::Setup, "patroni/hosts/post-init"),
     (
         ScriptRole::ByHand,
-        "cloudnative-pg/move machines/pack patroni/hosts/hold patroni/hosts/hold-clients \
+        "secrets/secrets cloudnative-pg/move machines/pack patroni/hosts/hold patroni/hosts/hold-clients \
          patroni/hosts/restart patroni/kubernetes/look patroni/kubernetes/roll \
          patroni/hosts/promote patroni/hosts/recover patroni/hosts/start-over patroni/hosts/upgrade-major \
          patroni/kubernetes/recover patroni/kubernetes/switchover patroni/login patroni/subscriber redis/restore \
-         redis/roll redis/secrets redis/sentinel/restore \
+         redis/load-users redis/users redis/roll redis/secrets redis/sentinel/restore \
+         redis/standalone/restore redis/standalone/restore-all redis/standalone/roll \
          redis/extract redis/reshard redis/restore-all redis/sentinel/reshard runbooks/bucket",
     ),
     (
@@ -49,6 +51,7 @@ const ROLES: [(ScriptRole, &str); 5] = [
          patroni/hosts/verify-backup patroni/kubernetes/job-versions patroni/kubernetes/start \
          patroni/kubernetes/verify patroni/settings patroni/subscribe \
          redis/bootstrap redis/certificates redis/failback redis/handover \
+         redis/standalone/cli redis/standalone/probe redis/standalone/start \
          redis/probe redis/restart redis/start redis/sentinel/bootstrap redis/sentinel/failback \
          redis/sentinel/handover redis/sentinel/pod-start redis/sentinel/sentinel-start redis/sentinel/start",
     ),
@@ -57,7 +60,8 @@ const ROLES: [(ScriptRole, &str); 5] = [
 /// The values of a backup script that locate a destination.
 const DESTINATIONS: [&str; 2] = ["to.base", "place.path"];
 /// Those that only tell it whom to ask, how long to wait, what to test and where to report.
-const INCIDENTAL: &str = "node.row sentinel.row wait dump_limit check* push* gateway group metric* to.name to.failed";
+const INCIDENTAL: &str =
+    "node.row server.* sentinel.row wait dump_limit check* push* gateway group metric* to.name to.failed";
 
 /// A script that one of hagen's templates gives.
 struct KnownScript {
@@ -109,6 +113,7 @@ pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
         .zip(recognise_script(after))
         .filter(|(old, new)| old.template == new.template);
     let mut changes = match &known {
+        Some((_, new)) if new.template == "secrets/secrets" => return vec![changed_secret_keys()],
         Some((old, new)) => compare_settings(&old.values, &new.values, &|edit| rate_value(new.role, edit)),
         // Whoever accepts the commands must still see a shorter retention among them.
         None => {
@@ -122,7 +127,14 @@ pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
         let why = "the script differs, and one of its two versions does not match this hagen's built-in template";
         changes.push(text_change("commands", &old_code, &new_code, RiskRating::unrated(why)));
     }
+    changes.extend(redis_users::compare_rules(before, after));
     changes
+}
+
+/// The script of the Secrets repeats what the objects read, and those objects have the ratings.
+fn changed_secret_keys() -> Change {
+    let advice = "run secrets.sh before you apply, so that every key exists; it replaces no password";
+    Change::between("keys", "deployed", "rendered", RiskRating::new(Risk::None, advice))
 }
 
 /// A value can occur thousands of times, so a report shows only the occurrences that differ.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::rendered::{object_name, pod_names};
-use crate::state::datastores::{PodSurvey, ReadFailure};
+use crate::state::datastores::{PodSurvey, ReadFailure, find_pod};
 
 pub(super) struct PodEvidence<'a> {
     pub survey: &'a PodSurvey,
@@ -17,7 +17,7 @@ pub(super) struct PodEvidence<'a> {
 
 impl<'a> PodEvidence<'a> {
     pub(super) fn pod(&self, name: &str) -> Option<&'a Value> {
-        self.survey.pods.as_ref().ok()?.get(name)
+        find_pod(self.survey.pods.as_ref().ok()?, name)
     }
 
     pub(super) fn deployed_set(&self, rendered: &Value) -> Option<&'a Value> {
@@ -28,7 +28,7 @@ impl<'a> PodEvidence<'a> {
     /// StatefulSet.
     pub(super) fn expected_pods(&self, rendered: &Value) -> Vec<String> {
         let mut names = pod_names(rendered);
-        if self.survey.stateful_sets.is_ok() {
+        if self.survey.stateful_sets.is_ok() && rendered["kind"] == "StatefulSet" {
             let applied = self.deployed_set(rendered).map(pod_names).unwrap_or_default();
             names.retain(|name| applied.contains(name) || self.pod(name).is_some());
         }

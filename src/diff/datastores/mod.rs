@@ -126,6 +126,9 @@ impl<'a> DatastoreInspection<'a> {
     ) -> Comparison {
         let mut all = match manifest.program {
             PodProgram::Patroni => patroni::compare_members(self.set, state, manifest, evidence),
+            PodProgram::Redis(server) if server.spec.is_standalone() => {
+                redis::compare_server(manifest, server, evidence)
+            }
             PodProgram::Redis(datastore) => redis::compare_nodes(self.set, manifest, datastore, evidence),
             PodProgram::Etcd => Comparison::default(),
         };

@@ -7,6 +7,7 @@ use super::rendered::{DatastoreManifest, PodProgram, object_name, pod_names};
 use crate::diff::{Change, Comparison, Risk, RiskRating};
 use crate::knowledge::quantities::kubernetes_quantity;
 use crate::kubernetes::tree::{array_or_empty, str_or_empty};
+use crate::state::datastores::POD_OF_DEPLOYMENT;
 
 pub(super) fn compare_pods(manifest: &DatastoreManifest<'_>, evidence: &PodEvidence<'_>) -> Comparison {
     let mut all = Comparison::default();
@@ -41,7 +42,12 @@ fn stopped_pod(manifest: &DatastoreManifest<'_>, evidence: &PodEvidence<'_>, nam
         why = format!("{why}; the scheduler reports: {message}");
     }
 
-    let events = format!("`{} events --for pod/{name}` shows the cause", evidence.kubectl);
+    let object = match pod {
+        Some(pod) => format!("pod/{}", object_name(pod)),
+        None if name.starts_with(POD_OF_DEPLOYMENT) => name.to_owned(),
+        None => format!("pod/{name}"),
+    };
+    let events = format!("`{} events --for {object}` shows the cause", evidence.kubectl);
     let how = match manifest.program {
         PodProgram::Etcd => events,
         PodProgram::Patroni | PodProgram::Redis(_) => {

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::evidence::PodEvidence;
 use super::rendered::{DatastoreManifest, pod_names};
 use crate::blueprint::Redis;
+use crate::blueprint::raw::Topology;
 use crate::diff::layout::{Declared, compare_views};
 use crate::diff::redis::{compared_names, parse_settings, setting_changes};
 use crate::diff::sentinel::{GLOBAL_SETTINGS, RenderedSentinel};
@@ -52,20 +53,18 @@ fn rendered_sentinel(manifest: &DatastoreManifest<'_>, stateful_set: &Value) -> 
 }
 
 pub(super) fn read_commands(manifest: &DatastoreManifest<'_>, redis: &Redis) -> Vec<PodCommand> {
-    let topology = if redis.spec.is_sentinel() {
-        "info replication"
-    } else {
-        "cluster nodes"
+    let topology = match redis.spec.topology {
+        Topology::Cluster => Some("cluster nodes"),
+        Topology::Sentinel => Some("info replication"),
+        Topology::Instance => None,
     };
     let mut commands = Vec::new();
     for stateful_set in manifest.stateful_sets() {
         let settings = rendered_settings(manifest, stateful_set);
         for pod in pod_names(stateful_set) {
             // `CONFIG GET *` would print the replication password.
-            let requests = vec![
-                format!("config get {}", compared_names(&settings).join(" ")),
-                topology.to_owned(),
-            ];
+            let mut requests = vec![format!("config get {}", compared_names(&settings).join(" "))];
+            requests.extend(topology.map(str::to_owned));
             commands.push(reader_command(redis, &pod, NODE, client_port(&settings), requests));
 
             if let Some(sentinel) = rendered_sentinel(manifest, stateful_set) {
@@ -150,15 +149,7 @@ pub(super) fn compare_nodes(
                 has_unread_node = true;
                 continue;
             };
-            let mut changes = setting_changes(&rendered, &node.settings);
-            let is_current = evidence.pod(&pod).is_some_and(|pod| started_with(pod, stateful_set));
-            for change in &mut changes {
-                if is_current {
-                    advise_config_set(change, &format!("{} exec {pod}", evidence.kubectl), redis, &rendered);
-                } else {
-                    advise_roll(change, manifest);
-                }
-            }
+            let changes = advised_changes(manifest, redis, evidence, stateful_set, &pod, &node.settings);
             all.add(Comparison::of_subject(
                 manifest.artifact,
                 format!("Redis node {pod}"),
@@ -176,6 +167,50 @@ pub(super) fn compare_nodes(
         all.add(compare_views(&declared, &views, &open_slots));
     }
     all
+}
+
+/// A standalone server has only its settings to compare.
+pub(super) fn compare_server(
+    manifest: &DatastoreManifest<'_>,
+    redis: &Redis,
+    evidence: &mut PodEvidence<'_>,
+) -> Comparison {
+    let mut all = Comparison::default();
+    for workload in manifest.stateful_sets() {
+        for pod in evidence.expected_pods(workload) {
+            if let Some(settings) = evidence.read(&pod, NODE, parse_pairs) {
+                let changes = advised_changes(manifest, redis, evidence, workload, &pod, &settings);
+                all.add(Comparison::of_subject(
+                    manifest.artifact,
+                    format!("Redis server {pod}"),
+                    changes,
+                ));
+            }
+        }
+    }
+    all
+}
+
+/// The settings in which a running pod differs, each with the command that ends the difference.
+fn advised_changes(
+    manifest: &DatastoreManifest<'_>,
+    redis: &Redis,
+    evidence: &PodEvidence<'_>,
+    stateful_set: &Value,
+    pod: &str,
+    live: &RedisSettings,
+) -> Vec<Change> {
+    let rendered = rendered_settings(manifest, stateful_set);
+    let mut changes = setting_changes(&rendered, live);
+    let is_current = evidence.pod(pod).is_some_and(|pod| started_with(pod, stateful_set));
+    for change in &mut changes {
+        if is_current {
+            advise_config_set(change, &format!("{} exec {pod}", evidence.kubectl), redis, &rendered);
+        } else {
+            advise_roll(change, manifest);
+        }
+    }
+    changes
 }
 
 /// Whether a pod was created for the rendered redis.conf.

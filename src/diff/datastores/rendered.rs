@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::blueprint::names::COMPONENT;
+use crate::blueprint::redis_topology::runs_standalone_server;
 use crate::blueprint::{Blueprint, Redis};
 use crate::diff::kubernetes::parse_objects;
 use crate::diff::{Change, Comparison};
@@ -10,6 +11,7 @@ use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 use crate::path;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet};
 use crate::state::LiveKind;
+use crate::state::datastores::POD_OF_DEPLOYMENT;
 
 /// The program that the pods of a manifest run.
 #[derive(Clone, Copy)]
@@ -55,7 +57,7 @@ impl<'a> DatastoreManifest<'a> {
         };
 
         let objects = parse_objects(&artifact.path, &artifact.text).ok()?;
-        let stateful_set = objects.iter().find(|object| object["kind"] == "StatefulSet")?;
+        let stateful_set = objects.iter().find(|object| runs_servers(object))?;
         let program = match stateful_set["metadata"]["labels"][COMPONENT].as_str()? {
             "database" => PodProgram::Patroni,
             "consensus" => PodProgram::Etcd,
@@ -79,8 +81,9 @@ impl<'a> DatastoreManifest<'a> {
         }
     }
 
+    /// Includes the Deployment of a standalone Redis that has no volume.
     pub(super) fn stateful_sets(&self) -> impl Iterator<Item = &Value> {
-        self.objects.iter().filter(|object| object["kind"] == "StatefulSet")
+        self.objects.iter().filter(|object| runs_servers(object))
     }
 
     /// A file in one of the ConfigMaps that the pods of a StatefulSet mount.
@@ -106,6 +109,10 @@ impl<'a> DatastoreManifest<'a> {
     }
 }
 
+fn runs_servers(object: &Value) -> bool {
+    object["kind"] == "StatefulSet" || runs_standalone_server(object)
+}
+
 pub(super) fn object_name(object: &Value) -> &str {
     str_or_empty(&object["metadata"]["name"])
 }
@@ -113,5 +120,8 @@ pub(super) fn object_name(object: &Value) -> &str {
 pub(super) fn pod_names(stateful_set: &Value) -> Vec<String> {
     let replicas = stateful_set["spec"]["replicas"].as_u64().unwrap_or(1);
     let name = object_name(stateful_set);
+    if stateful_set["kind"] == "Deployment" {
+        return vec![format!("{POD_OF_DEPLOYMENT}{name}")];
+    }
     (0..replicas).map(|ordinal| format!("{name}-{ordinal}")).collect()
 }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::blueprint::names::{ADOPTED, COMPONENT, SETTINGS_LABELS};
+use crate::blueprint::redis_topology::runs_standalone_server;
 use crate::diff::{RiskRating, Step};
 use crate::knowledge::image::ImageName;
 use crate::kubernetes::kinds::group_and_kind;
@@ -40,6 +41,7 @@ pub(super) struct RiskSubject<'a> {
     pub part: Option<StorePart>,
     /// Whether its pods wait for somebody to delete them (`OnDelete`).
     pub on_delete: bool,
+    pub is_standalone_redis: bool,
     /// Whether GitOps tools must not prune it. hagen writes the annotations of both tools together.
     pub is_kept: bool,
     pub is_handwritten: bool,
@@ -55,6 +57,7 @@ impl<'a> RiskSubject<'a> {
             name: string_at(object, "/metadata/name"),
             part: store_part(object),
             on_delete: string_at(object, "/spec/updateStrategy/type") == "OnDelete",
+            is_standalone_redis: runs_standalone_server(object),
             is_kept: object["metadata"]["annotations"][FLUX_PRUNE] == "disabled",
             is_handwritten: false,
         }

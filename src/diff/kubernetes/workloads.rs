@@ -15,6 +15,15 @@ pub(super) fn immutable() -> RiskRating {
 /// The rating of a new pod template.
 pub(super) fn restart_rating(subject: RiskSubject<'_>) -> RiskRating {
     match (subject.on_delete, subject.part) {
+        (false, _) if subject.is_standalone_redis => RiskRating::new(
+            Risk::BriefOutage,
+            "the apply replaces the only server, which has no volume and starts empty",
+        ),
+        (true, Some(StorePart::Redis)) if subject.is_standalone_redis => RiskRating::new(
+            Risk::BriefOutage,
+            "the only server must restart, and its clients fail until it has loaded its data",
+        )
+        .by(format!("after the apply, run `{REDIS_ROLL}`")),
         (false, _) => RiskRating::new(
             Risk::RollingRestart,
             "the pod template changes, so Kubernetes replaces every pod",

@@ -1,6 +1,7 @@
 //! Compares the existing nodes of a Redis with a layout.
 
 use super::existing::ExistingNodes;
+use super::form::RedisForm;
 use super::site::PlannedRedis;
 use crate::blueprint::redis_layout::{LayoutEntry, ShardEntries};
 
@@ -10,6 +11,17 @@ pub(super) struct NodeMove {
     /// Such as `shard 0 in zone-b`.
     pub before: String,
     pub after: String,
+}
+
+/// The change to or from a standalone server, or between its two forms. It keeps none of the existing pods.
+pub(super) fn find_replacement(planned: &PlannedRedis<'_>, existing: &ExistingNodes) -> Option<NodeMove> {
+    let before = existing.form;
+    let after = RedisForm::of_spec(&planned.redis.spec);
+    (before != after && (before.is_standalone() || after.is_standalone())).then(|| NodeMove {
+        name: planned.redis.object(),
+        before: before.describe().to_owned(),
+        after: format!("{}, which starts empty", after.describe()),
+    })
 }
 
 /// The nodes that `layout` has in another shard or zone.

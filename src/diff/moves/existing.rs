@@ -3,6 +3,7 @@
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::form::RedisForm;
 use super::site::PlannedRedis;
 use crate::blueprint::names;
 use crate::blueprint::placement::Node;
@@ -15,7 +16,7 @@ use crate::state::{Layout, Member};
 #[derive(Default)]
 pub(super) struct ExistingNodes {
     pub shards: Vec<ShardEntries>,
-    pub uses_sentinel: bool,
+    pub form: RedisForm,
 }
 
 /// A node in `roles.json`.
@@ -52,9 +53,20 @@ impl ExistingNodes {
     fn from_objects<'v>(planned: &PlannedRedis<'_>, objects: impl Iterator<Item = &'v Value>) -> Option<Self> {
         let mut existing = Self::default();
         for object in objects {
+            // A server of the planned form cannot move, and must not hide the servers of another form beside it.
+            if let Some(form) = read_server(planned, object)
+                && form != RedisForm::of_spec(&planned.redis.spec)
+            {
+                return Some(Self {
+                    shards: Vec::new(),
+                    form,
+                });
+            }
             if let Some((shard, entry)) = read_stateful_set(planned, object) {
                 let containers = array_or_empty(&object["spec"]["template"]["spec"]["containers"]);
-                existing.uses_sentinel |= containers.iter().any(|container| container["name"] == "sentinel");
+                if containers.iter().any(|container| container["name"] == "sentinel") {
+                    existing.form = RedisForm::Sentinel;
+                }
                 existing.add(shard.into(), entry);
             }
         }
@@ -65,7 +77,11 @@ impl ExistingNodes {
         let nodes = Vec::<RolesFileNode>::deserialize(&roles["nodes"]).ok()?;
         let mut existing = Self {
             shards: Vec::new(),
-            uses_sentinel: roles.get("sentinels").is_some(),
+            form: if roles.get("sentinels").is_some() {
+                RedisForm::Sentinel
+            } else {
+                RedisForm::Cluster
+            },
         };
 
         // The data stays on its machine, so the address identifies a host that was renamed.
@@ -129,6 +145,13 @@ impl ExistingNodes {
         }
         self.shards[shard].push(entry);
     }
+}
+
+/// The form of an object, if it is the standalone server of this Redis.
+fn read_server(planned: &PlannedRedis<'_>, object: &Value) -> Option<RedisForm> {
+    let form = RedisForm::of_server(object)?;
+    let metadata = &object["metadata"];
+    (metadata["namespace"] == planned.blueprint.namespace && metadata["name"] == planned.redis.object()).then_some(form)
 }
 
 /// The shard and the entry of an object, if it is a node of this Redis.

@@ -3,6 +3,7 @@
 
 mod detect;
 mod existing;
+mod form;
 mod remedy;
 mod site;
 
@@ -25,9 +26,6 @@ use site::PlannedRedis;
 pub(crate) const LAYOUT_BEGIN: &str = "# begin layout";
 const LAYOUT_END: &str = "# end layout";
 
-pub(crate) const MOVE_HARM: &str =
-    "a node's data belongs to one shard, and its volume cannot follow it to another zone or name";
-
 /// The moves of all Redis datastores of a blueprint.
 pub(crate) struct RedisMoves<'a> {
     blueprint: &'a Blueprint,
@@ -38,17 +36,22 @@ pub(crate) struct RedisMoves<'a> {
 struct MovedRedis<'a> {
     planned: PlannedRedis<'a>,
     moves: Vec<NodeMove>,
+    /// Whether the whole Redis is replaced, instead of single nodes.
+    is_replaced: bool,
     remedy: MoveRemedy,
 }
 
 impl<'a> MovedRedis<'a> {
     fn find(planned: &PlannedRedis<'a>, existing: &ExistingNodes) -> Option<Self> {
         let layout = planned.layout_of(&planned.nodes);
-        let mut moves = detect::find_moved_nodes(planned, existing, &layout);
+        let mut moves = Vec::from_iter(detect::find_replacement(planned, existing));
+        let is_replaced = !moves.is_empty();
+        moves.extend(detect::find_moved_nodes(planned, existing, &layout));
         moves.extend(detect::find_renamed_nodes(planned, existing, &layout));
         (!moves.is_empty()).then(|| Self {
             planned: planned.clone(),
             moves,
+            is_replaced,
             remedy: MoveRemedy::new(planned, existing),
         })
     }
@@ -68,6 +71,15 @@ impl<'a> RedisMoves<'a> {
 
     pub(crate) const fn is_empty(&self) -> bool {
         self.sites.is_empty()
+    }
+
+    /// Says why the moves lose data.
+    pub(crate) fn harm(&self) -> &'static str {
+        if self.sites.iter().all(|site| site.is_replaced) {
+            "the Service then leads to other pods, and nothing copies the keys to them"
+        } else {
+            "a node's data belongs to one shard, and its volume cannot follow it to another zone or name"
+        }
     }
 
     /// One indented line for each node.
@@ -103,6 +115,12 @@ impl<'a> RedisMoves<'a> {
                     "only the highest shards and surplus replicas can leave, so remove {} from `redis.{name}.hosts`, \
                      and keep the hosts of the other nodes",
                     hosts.join(", ")
+                )),
+                MoveRemedy::KeepVolume => clauses.push(format!(
+                    "to keep the volume, set `redis.{name}.persistence.appendFsync` to `everysec`"
+                )),
+                MoveRemedy::KeepNoVolume => clauses.push(format!(
+                    "if you need the keys of `redis.{name}`, add a Redis with another name and copy them"
                 )),
                 MoveRemedy::KeepTopology => clauses.push(format!(
                     "keep `redis.{name}.topology`, or add a Redis with another name and copy the keys"
@@ -183,7 +201,7 @@ pub(super) fn compare_nodes(
     }
 
     let all = RedisMoves { blueprint, sites };
-    let rating = RiskRating::new(Risk::DataLoss, MOVE_HARM).by(format!("do not apply this output; {}", all.advice()));
+    let rating = RiskRating::new(Risk::DataLoss, all.harm()).by(format!("do not apply this output; {}", all.advice()));
     for site in all.sites {
         let changes = site.moves.into_iter().map(|moved| Change {
             at: format!("nodes[{}]", moved.name),

@@ -2,6 +2,7 @@
 
 use super::detect::find_moved_nodes;
 use super::existing::ExistingNodes;
+use super::form::RedisForm;
 use super::site::PlannedRedis;
 use crate::blueprint::redis_layout::ShardEntries;
 
@@ -13,15 +14,22 @@ pub(super) enum MoveRemedy {
     },
     /// These hosts belong to removed shards or replicas, but they remain while others were removed.
     RemoveHosts(Vec<String>),
-    /// Cluster and Sentinel cannot use each other's data.
+    /// No topology can use the volumes of another.
     KeepTopology,
+    /// A standalone server would lose its volume.
+    KeepVolume,
+    /// A standalone server would be replaced by a server with an empty volume.
+    KeepNoVolume,
 }
 
 impl MoveRemedy {
     pub(super) fn new(planned: &PlannedRedis<'_>, existing: &ExistingNodes) -> Self {
         let spec = &planned.redis.spec;
-        if existing.uses_sentinel != spec.is_sentinel() {
-            return Self::KeepTopology;
+        match (existing.form, RedisForm::of_spec(spec)) {
+            (RedisForm::PersistentServer, RedisForm::EphemeralServer) => return Self::KeepVolume,
+            (RedisForm::EphemeralServer, RedisForm::PersistentServer) => return Self::KeepNoVolume,
+            (before, after) if before != after => return Self::KeepTopology,
+            _ => {}
         }
 
         let known = known_nodes(planned, existing);

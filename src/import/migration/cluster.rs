@@ -8,7 +8,7 @@ use super::address::ConnectionPart;
 use super::connections::SourceConnection;
 use super::server::{POOLER_WORDS, SUPERUSER, SourceServer};
 use super::variables::{KeyInSecret, ReadValue};
-use crate::blueprint::cloudnative::PORT;
+use crate::blueprint::cloudnative::{OLDEST_SUPPORTED_VERSION, PORT, current_image};
 use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::names::SQL_ROLES;
 use crate::import::rest::{JsonFields, insert_nonempty};
@@ -16,12 +16,11 @@ use crate::knowledge::hosts::is_reader_host;
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::tree::ObjectTree;
 
-const OLDEST_VERSION: u32 = 13;
 /// From this version on, `pg_dump` can leave out an extension.
 const SKIPPING_VERSION: u32 = 17;
 /// An earlier version may fail to restore an index on `ll_to_earth`, even from its own dump.
 const EARTHDISTANCE_VERSION: u32 = 17;
-/// The newest version whose image hagen pins by digest. It can take the data of every earlier one.
+/// The newest version that has had a minor release. It can take the data of every earlier one.
 const NEWEST_VERSION: u32 = 18;
 const ASSUMED_GIBIBYTES: u64 = 10;
 /// Words in the names of images that add extensions.
@@ -164,9 +163,11 @@ impl ProposedCluster {
             notes,
         };
 
+        let version = cluster.choose_version();
         cluster.fields = json!({
             "manager": "cloudnative-pg",
-            "version": cluster.choose_version(),
+            "version": version,
+            "image": current_image(version),
             "storage": {"size": cluster.choose_size()},
             "database": cluster.database.target(),
             "user": cluster.user.target(),
@@ -214,7 +215,7 @@ impl ProposedCluster {
         };
         let skips_extensions = !self.server.skipped_extensions.is_empty();
         let version = running
-            .max(OLDEST_VERSION)
+            .max(OLDEST_SUPPORTED_VERSION)
             .max(if skips_extensions { SKIPPING_VERSION } else { 0 })
             .max(if self.server.has_earthdistance {
                 EARTHDISTANCE_VERSION
@@ -228,8 +229,8 @@ impl ProposedCluster {
             ));
         } else if version < NEWEST_VERSION {
             self.notes.push(format!(
-                "`version` is the source's. You can raise it up to {NEWEST_VERSION}, and must if the rehearsal cannot \
-                 restore an extension's objects."
+                "`version` is the source's. You can raise it up to {NEWEST_VERSION}, together with `image`, and must \
+                 if the rehearsal cannot restore an extension's objects."
             ));
         }
         version

@@ -11,7 +11,7 @@ use super::time::format_seconds;
 use super::time::{gap_without, longest_gap, with_overdue_margin};
 use crate::blueprint::raw::{Cron, PostgresBackup, Scenario, Severity};
 use crate::blueprint::units::Duration;
-use crate::blueprint::{BackupType, names};
+use crate::blueprint::{BackupType, Redis, names};
 use crate::path;
 
 /// The alerts about backups in a region, and remarks on what is left out.
@@ -55,12 +55,7 @@ pub(crate) fn backup_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<
     {
         if let Some(backup) = &redis.spec.backup {
             if has_pushgateway(context) {
-                alerts.push(redis_snapshot_alert(
-                    context,
-                    &redis.name,
-                    redis.spec.shards(),
-                    &backup.snapshot,
-                ));
+                alerts.push(redis_snapshot_alert(context, redis, &backup.snapshot));
             } else {
                 remarks.push(format!(
                     "redis.{}: monitoring.exporters.pushgateway is not set, so the age of snapshots is not monitored",
@@ -502,7 +497,23 @@ fn repository_stale_alert(cluster: &MonitoredPatroni<'_>, backup: &PostgresBacku
         .fires_without_series(MetricLabels::new())
 }
 
-fn redis_snapshot_alert(context: &AlertContext<'_>, name: &str, shards: u32, cron: &Cron) -> AlertRule {
+fn redis_snapshot_alert(context: &AlertContext<'_>, redis: &Redis, cron: &Cron) -> AlertRule {
+    let name = redis.name.as_str();
+    let shards = redis.spec.shards();
+    let mut summary = format!("Redis {name} has no fresh snapshot");
+    let mut description = "The job failed, did not run, or could not push its result.".to_owned();
+    let mut reason = format!(
+        "1.5 x {:#}, the longest time between two runs of `{cron}`",
+        longest_gap(cron)
+    );
+    let mut firing_case = "the snapshot is old";
+    if !redis.spec.is_standalone() {
+        summary = format!("A shard of {summary}");
+        description.push_str(" A backup of the cluster needs a snapshot of every shard (R-BK-09).");
+        reason = format!("{reason}, in each of {shards} shards");
+        firing_case = "one shard is old";
+    }
+
     let limit = overdue_after(context, "RedisSnapshotOverdue", cron);
     let scope = pushgateway_scope(context, name);
     let metric = scope.metric(names::METRIC_REDIS_SNAPSHOT);
@@ -531,23 +542,9 @@ fn redis_snapshot_alert(context: &AlertContext<'_>, name: &str, shards: u32, cro
         labels(&[("component", "redis"), ("cluster", name)]),
         &path!["redis", name, "backup"],
     )
-    .annotations(
-        format!("A shard of Redis {name} has no fresh snapshot"),
-        "The job failed, did not run, or could not push its result. A backup of the cluster needs a snapshot of every \
-         shard (R-BK-09).",
-    )
-    .threshold_reason(context.threshold_reason(
-        "RedisSnapshotOverdue",
-        format!(
-            "1.5 x {:#}, the longest time between two runs of `{cron}`, in each of {shards} shards",
-            longest_gap(cron)
-        ),
-    ))
-    .test_fires(
-        "one shard is old",
-        with(i128::from(limit.secs()) + 3600),
-        MetricLabels::new(),
-    )
+    .annotations(summary, description)
+    .threshold_reason(context.threshold_reason("RedisSnapshotOverdue", reason))
+    .test_fires(firing_case, with(i128::from(limit.secs()) + 3600), MetricLabels::new())
     .test_silent("all are fresh", with(0))
     .fires_without_series(MetricLabels::new())
 }

@@ -204,6 +204,14 @@ impl AlertContext<'_> {
             .fold(base, |base, r| base.instance(&[("instance", &r.name)]))
     }
 
+    /// HAProxy in front of Redis, with one instance.
+    pub(crate) fn redis_router_scope(&self, store: &Redis) -> MetricScope {
+        let object = names::redis_router(&store.name);
+        let pod = format!("{object}-5d4f8c7b9d-00000");
+        let pattern = format!("{}-[a-z0-9]+-[a-z0-9]+", escape_regex(&object));
+        self.pod_scope(pattern, std::iter::once(pod), store.spec.ports.exporter)
+    }
+
     /// The etcd members of a cluster.
     pub(crate) fn etcd_scope(&self, cluster: &Postgres) -> MetricScope {
         let object = names::postgres_etcd(&cluster.name);
@@ -221,6 +229,9 @@ impl AlertContext<'_> {
     /// redis_exporter of a cluster, one instance for each node in the order of placement.
     pub(crate) fn redis_scope(&self, cluster: &Redis) -> MetricScope {
         let nodes = self.blueprint.redis_nodes(cluster, self.region);
+        if cluster.spec.is_standalone() {
+            return self.standalone_redis_pod(cluster);
+        }
         if cluster.on_kubernetes() {
             return self.redis_pods(cluster, cluster.spec.is_sentinel().then_some(JOB_REDIS));
         }
@@ -228,6 +239,21 @@ impl AlertContext<'_> {
         nodes.iter().fold(base, |base, n| {
             base.instance(&[("instance", &n.name), (names::ZONE_LABEL, &n.zone)])
         })
+    }
+
+    fn standalone_redis_pod(&self, store: &Redis) -> MetricScope {
+        let object = store.object();
+        let (suffix, example) = if store.spec.has_volume() {
+            ("0", "0")
+        } else {
+            ("[a-z0-9]+-[a-z0-9]{5}", "5d8f7c9b6-x2k4q")
+        };
+        self.extend_pod_scope(
+            MetricScope::default(),
+            format!("{}-{suffix}", escape_regex(&object)),
+            std::iter::once(format!("{object}-{example}")),
+            store.spec.ports.exporter,
+        )
     }
 
     /// The pods of a store. Under Sentinel each exporter is scraped twice, and only `job` distinguishes the series.

@@ -124,13 +124,23 @@ pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<St
         }
         let nodes = b.redis_nodes(store, region);
         let numbers = nodes.iter().filter_map(|node| store.node_number(&node.name));
+        let scope = if store.spec.is_standalone() {
+            claim_scope(
+                context,
+                &store.object(),
+                "",
+                store.spec.has_volume().then_some(0).into_iter(),
+            )
+        } else {
+            claim_scope(context, &store.object(), "-0", numbers)
+        };
         all.push(Volumes {
             component: "redis",
             name: &store.name,
             stops: "Redis refuses writes when it cannot append them to its file. Each rewrite of that file needs \
                     space for a second copy.",
             origin: path!["redis", &store.name, "storage"],
-            scope: claim_scope(context, &store.object(), "-0", numbers),
+            scope,
         });
     }
     let all = all.iter().filter(|volumes| volumes.scope.instance_count() > 0);

@@ -81,6 +81,11 @@ pub(crate) fn redis_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<S
         if cluster.nodes.is_empty() {
             continue;
         }
+        if spec.spec.is_standalone() {
+            alerts.extend([server_down_alert(&cluster), memory_alert(&cluster)]);
+            alerts.extend(persistence_alerts(&cluster));
+            continue;
+        }
         alerts.push(node_down_alert(&cluster));
         alerts.push(primary_count_alert(&cluster));
         if spec.spec.is_sentinel() {
@@ -99,6 +104,22 @@ pub(crate) fn redis_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<S
         alerts.extend(persistence_alerts(&cluster));
     }
     (alerts, remarks)
+}
+
+fn server_down_alert(server: &MonitoredRedis<'_>) -> AlertRule {
+    let timing = alert_timing::REDIS_SERVER_DOWN;
+    let up = server.scope.metric("redis_up");
+    server
+        .alert(timing.name, Severity::Critical, format!("(sum({up}) or vector(0)) < 1"))
+        .hold(timing.hold)
+        .annotations(
+            format!("Redis {} is down", server.name()),
+            "The only server does not answer, or its exporter is down. Its clients fail until it runs again.",
+        )
+        .threshold_reason("one server is declared; a planned restart ends sooner (X-RD-20)")
+        .test_fires("it is down", server.node_series("redis_up", &[0]), MetricLabels::new())
+        .test_silent("it answers", server.node_series("redis_up", &[1]))
+        .fires_without_series(MetricLabels::new())
 }
 
 fn node_down_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
@@ -450,6 +471,7 @@ fn memory_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
     };
     let consequence = match cluster.spec.eviction {
         Eviction::Noeviction => "At the limit every write fails (noeviction).",
+        _ if stays_full && cluster.spec.spec.is_standalone() => "Eviction does not keep up, or buffers have grown.",
         _ if stays_full => "Eviction does not keep up, or the buffers for replicas and the disk have grown.",
         _ => "At the limit keys are evicted.",
     };
@@ -491,6 +513,11 @@ fn persistence_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
     } else {
         Severity::Critical
     };
+    let consequence = if spec.is_standalone() {
+        "If it restarts, it has old data or none."
+    } else {
+        "If it restarts as a primary, it has old data or none, and its replicas copy that state (measured)."
+    };
     let ok: Vec<TestSeries> = failing
         .iter()
         .flat_map(|metric| cluster.node_series(metric, &[1]))
@@ -505,8 +532,7 @@ fn persistence_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
             .hold(alert_timing::REDIS_PERSISTENCE_FAILING.hold)
             .annotations(
                 format!("A node of Redis {} cannot write to its disk", cluster.name()),
-                "{{ $labels.instance }} failed to write its snapshot or append-only file. If it restarts as a \
-                 primary, it has old data or none, and its replicas copy that state (measured).",
+                format!("{{{{ $labels.instance }}}} failed to write its snapshot or append-only file. {consequence}"),
             )
             .threshold_reason("the last write succeeded")
             .test_fires(

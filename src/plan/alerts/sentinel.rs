@@ -6,6 +6,8 @@ use super::promql::MetricLabels;
 use crate::blueprint::Redis;
 use crate::blueprint::placement::majority;
 use crate::blueprint::raw::Severity;
+use crate::blueprint::redis_router::longest_vacancy;
+use crate::blueprint::units::Duration;
 use crate::path;
 
 /// The alerts about the sentinels of a store.
@@ -42,7 +44,7 @@ pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<
     };
     let first = "10.0.0.1:6379";
     let other = "10.0.0.2:6379";
-    vec![
+    let mut alerts = vec![
         alert(
             "RedisSentinelDown",
             Severity::Warning,
@@ -96,5 +98,42 @@ pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<
         .threshold_reason("every sentinel learns of a failover within 2 s (F-RD-20)")
         .test_fires("two are named", named([first, other]), MetricLabels::new())
         .test_silent("one is named", named([first, first])),
-    ]
+    ];
+    if context.blueprint.has_redis_router(store) {
+        alerts.push(router_alert(context, store));
+    }
+    alerts
+}
+
+fn router_alert(context: &AlertContext<'_>, store: &Redis) -> AlertRule {
+    const METRIC: &str = "haproxy_backend_active_servers";
+    let name = &store.name;
+    let scope = context.redis_router_scope(store);
+    let active = scope.select(METRIC, &["proxy=\"primary\""]);
+    let series = |servers: u64| {
+        vec![constant_series(
+            scope.series(METRIC, 0, &[("proxy", "primary")]),
+            servers,
+        )]
+    };
+    let failover = longest_vacancy(store).millis().div_ceil(1000);
+
+    AlertRule::new(
+        "RedisRouterPrimaryMissing",
+        Severity::Critical,
+        format!("(min({active}) or vector(0)) < 1"),
+    )
+    .about(context.store_labels("redis", name), &path!["redis", name])
+    .hold(Duration::from_secs(failover.div_ceil(60) * 60))
+    .annotations(
+        format!("A router of Redis {name} finds no primary"),
+        "A router has had no primary for longer than a failover takes, or no router runs. A router needs answers \
+             from a majority of the sentinels and from the primary. Its log shows which check fails.",
+    )
+    .threshold_reason(format!(
+        "a failover through the router takes at most {failover} s (X-RD-7, X-RD-30)"
+    ))
+    .test_fires("no server is active", series(0), MetricLabels::new())
+    .test_silent("one server is active", series(1))
+    .fires_without_series(MetricLabels::new())
 }

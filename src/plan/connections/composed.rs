@@ -2,7 +2,8 @@
 
 use super::urls::escape_name;
 use super::{AwaitedAddress, Connection, ServiceClient};
-use crate::blueprint::{Blueprint, Need, names, raw};
+use crate::blueprint::redis_router::address_advice;
+use crate::blueprint::{Blueprint, Need, NeedTarget, names, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::path;
 use crate::plan::calls;
@@ -52,6 +53,25 @@ impl Connection {
             .chain(secrets)
     }
 
+    /// The text that `{url}` stands for in a connection to Redis.
+    fn redis_url_text(&self) -> String {
+        let scheme = if self.settings.contains_key("TLS") {
+            "rediss"
+        } else {
+            "redis"
+        };
+        let login = if self.secrets.is_empty() {
+            ""
+        } else if self.settings.contains_key("USER") || self.unknown.contains_key("USER") {
+            "{user}:{password}@"
+        } else {
+            ":{password}@"
+        };
+        let is_ipv6 = self.settings.get("HOST").is_some_and(|host| host.contains(':'));
+        let host = if is_ipv6 { "[{host}]" } else { "{host}" };
+        format!("{scheme}://{login}{host}:{{port}}")
+    }
+
     /// On failure, returns the placeholder that has no value.
     fn expand_placeholders<'t>(&self, text: &'t str) -> Result<Vec<EnvFragment>, &'t str> {
         let mut all = Vec::new();
@@ -67,6 +87,11 @@ impl Connection {
                 continue;
             }
             let (name, behind) = after.split_once('}').ok_or("")?;
+            if name == "url" && self.need.target == NeedTarget::Redis {
+                all.extend(self.expand_placeholders(&self.redis_url_text()).ok().ok_or(name)?);
+                rest = behind;
+                continue;
+            }
             let (_, value) = self.placeholder_values().find(|(known, _)| known == name).ok_or(name)?;
             let is_name_in_url = matches!(name, "user" | "database") && text.contains("://");
             all.push(match value {
@@ -154,7 +179,20 @@ fn check_text(blueprint: &Blueprint, need: &Need, text: &str, at: Place) -> Opti
             awaited.get_or_insert(address);
         }
         if let Err(wanted) = connection.expand_placeholders(text) {
-            return Some(unfilled_placeholder(&connection, wanted, at));
+            let problem = unfilled_placeholder(&connection, wanted, at);
+            if matches!(wanted, "host" | "port" | "url")
+                && connection.settings.contains_key("SENTINELS")
+                && let Some(redis) = blueprint.redis(&need.name)
+            {
+                let advice = address_advice(&redis.name, &redis.spec);
+                let fix = format!("use `{{sentinels}}` and `{{sentinelMaster}}`, or {advice}");
+                return Some(
+                    problem
+                        .because("only the sentinels know which node is the primary")
+                        .fix(fix),
+                );
+            }
+            return Some(problem);
         }
     }
     let edit = match awaited? {

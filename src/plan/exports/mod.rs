@@ -79,6 +79,15 @@ pub(crate) fn all_exports(blueprint: &Blueprint) -> Vec<ScheduledExport<'_>> {
         .collect()
 }
 
+/// The major version of PostgreSQL that can dump every database.
+pub(crate) fn dump_version(exports: &[ScheduledExport<'_>]) -> u32 {
+    let versions = exports.iter().filter_map(|export| match export.subject {
+        ExportSubject::Database(cluster, _) => Some(cluster.spec.version),
+        _ => None,
+    });
+    versions.max().unwrap_or(17)
+}
+
 fn dump_exports(blueprint: &Blueprint) -> impl Iterator<Item = ScheduledExport<'_>> {
     blueprint.postgres.iter().filter_map(|cluster| {
         let backup = cluster.spec.logical_dumps()?;

@@ -40,8 +40,8 @@ pub(crate) fn check_exports(blueprint: &Blueprint) -> Vec<Diagnostic> {
             )
             .because("it runs as a CronJob, and needs bash, curl, openssl, rclone and, for a dump, PostgreSQL")
             .fix(
-                "set `jobImage: REGISTRY/NAME:TAG@sha256:DIGEST` under `platform`; if you have no Kubernetes, \
-                 set `flavour: files` under `monitoring.prometheus`",
+                "set `jobImage: REGISTRY/NAME:TAG` under `platform`, and `hagen render` writes its build command to \
+                 global/images; if you have no Kubernetes, set `flavour: files` under `monitoring.prometheus`",
             ),
         ),
         (None, Some(_)) => problems.push(

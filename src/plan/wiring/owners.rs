@@ -116,7 +116,12 @@ impl<'a> HostOwners<'a> {
         }
         for redis in &blueprint.redis {
             let object = redis.is_self_hosted().then(|| redis.object());
-            let services = [redis.object(), names::redis_nodes(&redis.name)];
+            let mut services = vec![redis.object(), names::redis_nodes(&redis.name)];
+            services.extend(
+                blueprint
+                    .has_redis_router(redis)
+                    .then(|| names::redis_router(&redis.name)),
+            );
             let services = services.into_iter().filter(|_| redis.on_kubernetes()).collect();
             owners.add_store(("redis", &redis.name), object, services);
         }

@@ -149,10 +149,12 @@ fn rollout_checks(builder: &ProcedureBuilder<'_>, site: &RecoverySite, model: &R
         .filter(|cluster| runs_store(model, "postgres", &cluster.name))
         .filter_map(|cluster| builder.database(cluster, site).pool_is_available())
         .collect();
-    let workloads = model
-        .components
-        .iter()
-        .filter(|component| matches!(component.id.kind, Kind::Service | Kind::Pool | Kind::Router));
+    let workloads = model.components.iter().filter(|component| {
+        matches!(
+            component.id.kind,
+            Kind::Service | Kind::Pool | Kind::Router | Kind::RedisRouter
+        )
+    });
     let has_other_workloads = workloads.count() > cnpg_pool_checks.len();
 
     let mut checks = Vec::new();

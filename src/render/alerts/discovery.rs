@@ -307,6 +307,20 @@ fn store_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
             comment: "redis_exporter, with the sentinel in its pod as the target.",
             job: sentinel,
         });
+        if b.has_redis_router(cluster) {
+            let routers = format!("{}-[a-z0-9]+-[a-z0-9]+", escape_regex(&names::redis_router(name)));
+            jobs.push(DiscoveryJob {
+                comment: "HAProxy's own metrics.",
+                job: pod_job(
+                    context,
+                    &format!("redis-router/{name}"),
+                    &routers,
+                    port,
+                    "/metrics",
+                    false,
+                ),
+            });
+        }
     }
     jobs
 }

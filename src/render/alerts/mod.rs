@@ -138,10 +138,14 @@ fn render_region(plan: &Plan<'_>, context: &AlertContext<'_>, jobs: &mut Jobs<'_
                 .iter()
                 .map(|job| Value::from_serializable(&scrape::operator_object(context, job))),
         );
+        let rules = if jobs.omits_rule_files() {
+            "its rules".to_owned()
+        } else {
+            format!("the rules of {}/alerts", region.name)
+        };
         let title = format!(
-            "Prometheus objects for {}: the rules of {}/alerts, and the scrape targets that no ServiceMonitor or \
-             PodMonitor covers.",
-            region.name, region.name
+            "Prometheus objects for {}: {rules}, and the scrape targets that no ServiceMonitor or PodMonitor covers.",
+            region.name
         );
         let path = objects_path(&region.name);
         origins.sort();

@@ -12,6 +12,7 @@ use crate::plan::migration::MigrationNotice;
 use crate::plan::outside_programs::used_programs;
 use crate::plan::versions::{OutsideProgram, SupportedVersions};
 use crate::plan::{Plan, RegionPlan};
+use crate::render::omission::OmittedParts;
 use crate::render::{ArtifactKind, Family, File, Job, Jobs, Renderer};
 
 #[derive(Serialize)]
@@ -42,6 +43,10 @@ struct RootReadme<'a> {
     promotions: Vec<PromotionSteps>,
     /// Whether a playbook installs data stores on hosts.
     machines: bool,
+    /// Whether the user must build an image.
+    images: bool,
+    /// The address that the alerts link to.
+    runbook_site: Option<&'a str>,
     dns: bool,
     /// Whether there are dumps or copies of your own.
     backups: bool,
@@ -132,6 +137,11 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
             .collect(),
         machines: any("global/machines/"),
         dns: any("global/dns/") && blueprint.spec.route53().is_some_and(|dns| !dns.records.is_empty()),
+        images: any("global/images/"),
+        runbook_site: blueprint
+            .spec
+            .any_monitoring()
+            .map(|monitoring| monitoring.runbooks.as_str()),
         copies: any("runbooks/copies.md"),
         rollback_runbook: any("runbooks/bad-deployment.md"),
         backups: any("global/backups/"),
@@ -145,7 +155,7 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
             .prometheus()
             .is_some_and(|m| m.prometheus.flavour == raw::Flavour::Operator),
         existing_alertmanager: blueprint.has_existing_alertmanager(),
-        directories: directory_rows(jobs),
+        directories: directory_rows(jobs, renderer.engine.omitted),
         terraform: root_modules(plan, jobs),
         regions,
     };
@@ -192,13 +202,14 @@ fn root_modules<'a>(plan: &Plan<'_>, jobs: &'a [Job]) -> Vec<&'a str> {
 }
 
 /// The directories of the output with the number of their files.
-fn directory_rows(jobs: &[Job]) -> Vec<DirectoryRow> {
+fn directory_rows(jobs: &[Job], omitted: OmittedParts) -> Vec<DirectoryRow> {
     let mut counts: std::collections::BTreeMap<String, (usize, &'static str)> = std::collections::BTreeMap::new();
     for job in jobs {
         let mut parts = job.path.split('/');
         let Some(first) = parts.next() else { continue };
         let Some(second) = parts.next() else { continue };
         let whole = match (first, job.family) {
+            ("runbooks", _) if omitted.runbooks => Some("the settings that you apply at a provider yourself"),
             ("runbooks", _) => Some("what to do in an incident, and a runbook for each alert"),
             ("ansible", Family::Machines) => Some("the playbook that installs and starts the datastores on machines"),
             _ => None,
@@ -220,8 +231,11 @@ fn directory_rows(jobs: &[Job]) -> Vec<DirectoryRow> {
             "backups" => "your own backup jobs: their scripts, and how to schedule them",
             "terraform" => "a Terraform root module for what lies outside Kubernetes",
             "machines" => "scripts that make passwords and certificates, and install a machine without Ansible",
+            "images" => "the Containerfile and the build command of each image that you must build",
             "dns" => "Route 53: health checks, change batches in order, the script that applies them",
             "alerts" if first == "global" => "Alertmanager, the dead-man's switch, cross-region rules",
+            "alerts" if omitted.rule_files => "the configuration of this region's exporters",
+            "alerts" if omitted.alert_tests => "this region's Prometheus rules, and its scrape configuration",
             "alerts" => "this region's Prometheus rules with their unit tests, and its scrape configuration",
             "release.sh" => "applies a release: first what its jobs need, then the jobs, then everything else",
             _ => "",

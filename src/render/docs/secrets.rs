@@ -1,17 +1,20 @@
-//! The table of the Secrets that people must create.
-
-use std::collections::BTreeMap;
+//! The table of the Secrets that no controller writes.
 
 use serde::Serialize;
 
-use crate::plan::{Maker, Plan};
+use crate::plan::Plan;
+use crate::plan::required_secrets::required_secrets;
+use crate::plan::secrets::{KeySupply, SecretSources, input_variable};
 
-/// A key of a Secret that people put into the namespace.
+/// A key of a Secret that `secrets.sh` puts into the namespace.
 #[derive(Serialize)]
 pub(super) struct SecretKeyRow {
     secret: String,
     key: String,
     holds: String,
+    source: &'static str,
+    /// The variable that passes it to `secrets.sh`, if the user provides it.
+    variable: Option<String>,
     /// The regions that need it.
     regions: String,
 }
@@ -26,36 +29,35 @@ impl SecretKeyRow {
 /// The table cell for a key that every region needs.
 const EVERYWHERE: &str = "all";
 
-/// The keys that people fill, each with the regions that need it.
+/// The keys, each with the regions that need it.
 pub(super) fn manual_keys(plan: &Plan<'_>) -> Vec<SecretKeyRow> {
-    let mut all: BTreeMap<(&str, &str), (&str, Vec<&str>)> = BTreeMap::new();
-    let applied: Vec<_> = plan
-        .regions
-        .iter()
-        .filter(|region_plan| region_plan.on_kubernetes)
-        .collect();
-    for region_plan in &applied {
-        for (secret, keys) in region_plan.secrets_made_by(Maker::People) {
-            for (key, description) in keys {
-                all.entry((secret, key))
-                    .or_insert((description, Vec::new()))
-                    .1
-                    .push(&region_plan.region.name);
-            }
+    let sources = SecretSources::new(plan.blueprint);
+    let region_count = plan.regions.iter().filter(|it| it.on_kubernetes).count();
+    let mut rows = Vec::new();
+    for (name, secret) in required_secrets(plan) {
+        for (key, required) in secret.keys {
+            let regions = if required.regions.len() == region_count {
+                EVERYWHERE.to_owned()
+            } else {
+                required.regions.join(", ")
+            };
+            rows.push(SecretKeyRow {
+                secret: name.clone(),
+                key: key.to_owned(),
+                holds: required.description,
+                source: describe_supply(sources.supply(&name, key)),
+                variable: sources.is_provided(&name, key).then(|| input_variable(&name, key)),
+                regions,
+            });
         }
     }
-    let rows = all.into_iter().map(|((secret, key), (description, regions))| {
-        let regions = if regions.len() == applied.len() {
-            EVERYWHERE.to_owned()
-        } else {
-            regions.join(", ")
-        };
-        SecretKeyRow {
-            secret: secret.to_owned(),
-            key: key.to_owned(),
-            holds: description.to_owned(),
-            regions,
-        }
-    });
-    rows.collect()
+    rows
+}
+
+const fn describe_supply(supply: KeySupply) -> &'static str {
+    match supply {
+        KeySupply::Generated | KeySupply::Derived => "the script",
+        KeySupply::Hosts => "the hosts (pass --hosts), or you",
+        KeySupply::OnRequest | KeySupply::Provided => "you",
+    }
 }

@@ -18,12 +18,14 @@ pub(super) struct KubernetesSteps {
     one: Option<String>,
     postgres: Vec<MemberUpdateSteps>,
     redis: Vec<String>,
+    /// The same for each standalone Redis that the apply does not restart.
+    standalone_redis: Vec<String>,
 }
 
 impl KubernetesSteps {
     /// Whether a data store waits for people after a change.
     pub(super) fn needs_manual_rollout(&self) -> bool {
-        !self.postgres.is_empty() || !self.redis.is_empty()
+        !self.postgres.is_empty() || !self.redis.is_empty() || !self.standalone_redis.is_empty()
     }
 }
 
@@ -175,6 +177,7 @@ impl RegionCommands<'_> {
                 }
                 Kind::Settings => rollout(format!("settings of PostgreSQL {name}"), "deployment"),
                 Kind::Router => rollout(format!("router of PostgreSQL {name}"), "deployment"),
+                Kind::RedisRouter => rollout(format!("router of Redis {name}"), "deployment"),
                 Kind::Pool => rollout(format!("pool of PostgreSQL {name}"), "deployment"),
                 Kind::Service => {
                     if let Some(controller) = self.blueprint.service(name).and_then(rollout_controller) {
@@ -186,6 +189,13 @@ impl RegionCommands<'_> {
                     .postgres(name)
                     .into_iter()
                     .for_each(|p| self.wait_for_members(p, &mut waits)),
+                Kind::RedisNode => {
+                    let server = self.blueprint.redis(name).filter(|redis| redis.spec.is_standalone());
+                    waits.extend(server.map(|server| Wait {
+                        what: format!("Redis {name}: the server is ready"),
+                        command: self.wait_command(&server.object(), "cache", 10),
+                    }));
+                }
                 Kind::Bootstrap => self
                     .blueprint
                     .redis(name)
@@ -354,9 +364,19 @@ pub(super) fn kubernetes_steps(plan: &Plan<'_>, region_plan: &RegionPlan<'_>, jo
             .collect(),
         redis: commands
             .redis_clusters()
-            .map(|cluster| format!("sh {}/redis/{}/roll.sh", region.name, cluster.name))
+            .filter(|redis| !redis.spec.is_standalone())
+            .map(|redis| redis_roll_command(region, redis))
+            .collect(),
+        standalone_redis: commands
+            .redis_clusters()
+            .filter(|redis| redis.spec.is_standalone() && redis.spec.has_volume())
+            .map(|redis| redis_roll_command(region, redis))
             .collect(),
     }
+}
+
+fn redis_roll_command(region: &Region, redis: &Redis) -> String {
+    format!("sh {}/redis/{}/roll.sh", region.name, redis.name)
 }
 
 /// Each standby cluster with what its promotion takes.

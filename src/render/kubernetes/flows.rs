@@ -102,7 +102,7 @@ pub(crate) fn policy_peers(blueprint: &Blueprint, peer: &Peer) -> Vec<Value> {
                 Kind::Etcd => common::CONSENSUS,
                 Kind::Job => common::BACKUP,
                 Kind::Pool => common::POOL,
-                Kind::Router => common::ROUTER,
+                Kind::Router | Kind::RedisRouter => common::ROUTER,
                 Kind::Settings => names::SETTINGS_LABELS,
                 Kind::RedisNode => common::CACHE,
                 _ => common::DATABASE,

@@ -73,6 +73,18 @@ fn readiness_query(blueprint: &Blueprint, order: &ReleaseOrder, part: &Component
             PostgresRuntime::Patroni | PostgresRuntime::External => ("postgres", STATEFUL_SET),
         },
         Kind::Router | Kind::Pool => ("postgres", DEPLOYMENT),
+        Kind::RedisRouter => ("redis", DEPLOYMENT),
+        Kind::RedisNode => {
+            let server = blueprint.redis(name).filter(|redis| redis.spec.is_standalone())?;
+            (
+                "redis",
+                if server.spec.has_volume() {
+                    STATEFUL_SET
+                } else {
+                    DEPLOYMENT
+                },
+            )
+        }
         // Ready nodes do not form a store until a bootstrap Job, of any release, has joined them.
         Kind::Bootstrap => {
             object = format!(

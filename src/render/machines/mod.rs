@@ -9,6 +9,9 @@ mod secrets;
 
 use serde::Serialize;
 
+pub(super) use scripts::{ScriptCall, script_call};
+pub(super) use secrets::secret_id;
+
 use super::artifact::INSTALLS_TEMPLATE;
 use super::setup::StoreSetup;
 use super::{ArtifactKind, Family, File, Job, Jobs, Renderer, patroni, redis};
@@ -23,10 +26,28 @@ struct PlaybookStep<'a> {
     machines: Vec<&'a str>,
 }
 
-/// Adds the files. It needs the paths of all others, because it installs them.
-pub(crate) fn render_files(plan: &Plan<'_>, renderer: Renderer<'_>, rendered: &mut Vec<Job>) {
+fn store_setups<'a>(plan: &'a Plan<'a>) -> Vec<StoreSetup<'a>> {
     let mut stores = patroni::hosts::store_setups(plan);
     stores.extend(redis::store_setups(plan));
+    stores
+}
+
+/// The names of the certificate authorities of datastores on hosts, such as `postgres-main`. Some share an authority.
+pub(super) fn authorities_of(plan: &Plan<'_>, datastores: &[String]) -> Vec<String> {
+    let stores = store_setups(plan);
+    let machines = machine::collect_machines(&stores);
+    let mut authorities = Vec::new();
+    for datastore in datastores {
+        let mut certificates = machines.iter().flat_map(|machine| &machine.keys);
+        let shared = certificates.find(|certificate| certificate.sharers.contains(datastore));
+        authorities.push(shared.map_or(datastore, |certificate| &certificate.authority).clone());
+    }
+    authorities
+}
+
+/// Adds the files. It needs the paths of all others, because it installs them.
+pub(crate) fn render_files(plan: &Plan<'_>, renderer: Renderer<'_>, rendered: &mut Vec<Job>) {
+    let mut stores = store_setups(plan);
     if stores.is_empty() {
         return;
     }

@@ -34,7 +34,7 @@ struct ComposedSecretFile {
     lines: Vec<ScriptCall>,
 }
 
-fn secret_id(reference: &SecretRef) -> String {
+pub(crate) fn secret_id(reference: &SecretRef) -> String {
     format!("{}/{}", reference.secret, reference.key)
 }
 

@@ -257,6 +257,7 @@ struct RedisHostReadme {
     account: String,
     auth: bool,
     secrets: RedisAclContext,
+    logins: Option<super::logins::RedisLoginsSection>,
     tls: Option<String>,
     nodes: Vec<RedisHostRow>,
     memory: String,
@@ -332,7 +333,8 @@ fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout, nodes: &[Node]) ->
         exporter_unit: format!("{}.service", Program::RedisExporter.unit(&redis.name)),
         account: redis.spec.account.clone(),
         auth: redis.spec.auth.enabled,
-        secrets: acl_context(redis),
+        secrets: acl_context(site),
+        logins: super::logins::readme_section(site),
         tls: redis
             .spec
             .tls

@@ -23,7 +23,7 @@ use super::settings::{
     MONITOR_USER, NodeSecretPaths, RedisConf, RedisTlsFiles, SECRETS_FILE, redis_conf, restart_delay, tls_files,
 };
 use super::site::RedisSite;
-use super::{backup, page, secrets, sentinel};
+use super::{backup, logins, page, secrets, sentinel};
 use crate::blueprint::cron::{Schedule, to_portable};
 use crate::blueprint::placement::Node;
 use crate::blueprint::raw::AppendFsync;
@@ -122,7 +122,7 @@ struct ShardContext {
 
 /// The metrics exporter beside every node.
 #[derive(Serialize)]
-struct RedisExporterSidecar {
+pub(super) struct RedisExporterSidecar {
     image: String,
     port: u16,
     env: Vec<Value>,
@@ -130,7 +130,7 @@ struct RedisExporterSidecar {
 
 /// A PodMonitor.
 #[derive(Serialize)]
-struct RedisPodMonitor {
+pub(super) struct RedisPodMonitor {
     name: String,
     /// The exporter's target, if it is not its own node.
     target: Option<String>,
@@ -143,7 +143,7 @@ struct RedisPodMonitor {
 
 /// The backup.
 #[derive(Serialize)]
-struct BackupContext {
+pub(super) struct BackupContext {
     name: String,
     schedule: String,
     deadline: u64,
@@ -170,6 +170,7 @@ struct PodScript {
     handover_wait: u64,
     /// The seconds for which a replica stays ready without a link to its primary.
     link_grace: u64,
+    router: bool,
 }
 
 /// All files of a cluster on Kubernetes in a region.
@@ -240,6 +241,8 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mu
             &backup::backup_script(site, spec, script),
         );
     }
+    logins::render_pod_script(site, jobs);
+    logins::render_load_script(site, jobs);
     let roll_script = roll_context(redis, &own, &context);
     site.push(jobs, "roll.sh", ArtifactKind::Shell, "redis/roll.sh.tera", &roll_script);
     if redis.spec.backup.is_some() {
@@ -253,7 +256,7 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mu
             "secrets.sh",
             ArtifactKind::Shell,
             "redis/secrets.sh.tera",
-            &secrets::acl_context(redis),
+            &secrets::acl_context(site),
         );
     }
     let page = either("redis/kubernetes.md.tera", "redis/sentinel/kubernetes.md.tera");
@@ -282,7 +285,7 @@ fn roll_context<'a>(redis: &Redis, script: &'a PodScript, objects: &'a RedisObje
     }
 }
 
-fn secret_paths(redis: &Redis, certificates: &Option<RedisTlsFiles>) -> NodeSecretPaths {
+pub(super) fn secret_paths(redis: &Redis, certificates: &Option<RedisTlsFiles>) -> NodeSecretPaths {
     NodeSecretPaths {
         users: format!("{SECRETS_DIR}/{}", redis.users.key),
         secrets: format!("{RUN_DIR}/{SECRETS_FILE}"),
@@ -307,6 +310,7 @@ fn pod_script(site: &RedisSite<'_>, script: RedisScript) -> PodScript {
         handover_wait: HANDOVER_WAIT,
         // For ten timeouts, both a cluster and the sentinels still promote it (F-RD-23).
         link_grace: (10 * redis.spec.node_timeout.millis()).div_ceil(1000),
+        router: site.blueprint.has_redis_router(redis),
     }
 }
 
@@ -365,7 +369,7 @@ fn objects_context(
         port: spec.ports.redis,
         peer: peer_port(redis, nodes),
         // The handover, the last write to disk, and 30 s. Sentinel polls priorities only every ten seconds.
-        grace: if spec.is_sentinel() { HANDOVER_WAIT + 30 } else { 30 } + 30 + spec.memory.mebibytes() / 50,
+        grace: if spec.is_sentinel() { HANDOVER_WAIT + 30 } else { 30 } + 30 + redis.disk_transfer_time().secs(),
         cpu,
         memory,
         memory_why,
@@ -444,7 +448,7 @@ fn bootstrap_digest(pod: &Value, labels: &ObjectLabels, script: &RedisScript) ->
 }
 
 /// Ten digits of the hash of something.
-fn short_digest(value: &impl Serialize) -> String {
+pub(super) fn short_digest(value: &impl Serialize) -> String {
     let text = serde_json::to_string(value).unwrap_or_default();
     Sha256::digest(text.as_bytes())
         .iter()
@@ -523,7 +527,7 @@ fn node_contexts(
 }
 
 /// CPU and memory of a node: `maxmemory` is at most 0.6 of the limit (R-RD-15).
-fn node_resources(redis: &Redis) -> (String, String, String) {
+pub(super) fn node_resources(redis: &Redis) -> (String, String, String) {
     if let Some(own) = &redis.spec.resources {
         return (
             own.cpu.to_string(),
@@ -540,7 +544,7 @@ fn node_resources(redis: &Redis) -> (String, String, String) {
 }
 
 /// The size of a volume.
-fn volume_size(redis: &Redis) -> String {
+pub(super) fn volume_size(redis: &Redis) -> String {
     let size = Redis::volume_size(&redis.spec);
     if redis.spec.storage.is_some() {
         size.to_string()
@@ -549,7 +553,7 @@ fn volume_size(redis: &Redis) -> String {
     }
 }
 
-fn exporter_sidecar(site: &RedisSite<'_>) -> Option<RedisExporterSidecar> {
+pub(super) fn exporter_sidecar(site: &RedisSite<'_>) -> Option<RedisExporterSidecar> {
     let spec = &site.redis.spec;
     let image = site.blueprint.spec.prometheus()?.exporters.redis.as_ref()?;
     let scheme = if spec.tls.is_some() { "rediss" } else { "redis" };
@@ -582,7 +586,7 @@ fn exporter_sidecar(site: &RedisSite<'_>) -> Option<RedisExporterSidecar> {
 
 /// Scrapes each node's exporter, once for the node and once for its sentinel. The metric names overlap, so they get the
 /// same `job` labels as on hosts.
-fn pod_monitors(site: &RedisSite<'_>) -> Vec<RedisPodMonitor> {
+pub(super) fn pod_monitors(site: &RedisSite<'_>) -> Vec<RedisPodMonitor> {
     if exporter_sidecar(site).is_none() {
         return Vec::new();
     }
@@ -620,7 +624,7 @@ fn pod_monitors(site: &RedisSite<'_>) -> Vec<RedisPodMonitor> {
     all
 }
 
-fn backup_context(site: &RedisSite<'_>, spec: &raw::RedisBackup) -> BackupContext {
+pub(super) fn backup_context(site: &RedisSite<'_>, spec: &raw::RedisBackup) -> BackupContext {
     let redis = site.redis;
     let reference =
         |secret: &raw::SecretRef| json!({"secretKeyRef": {"name": secret.secret.as_str(), "key": secret.key}});

@@ -8,15 +8,18 @@ mod backup;
 mod hosts;
 mod kubernetes;
 mod layout;
+mod logins;
 mod page;
 mod pods;
 mod roll;
+mod router;
 mod scripts;
 mod secrets;
 mod sentinel;
 mod settings;
 mod setup;
 mod site;
+mod standalone;
 pub(super) mod upkeep;
 
 use serde::Serialize;
@@ -32,9 +35,14 @@ use site::RedisSite;
 pub(crate) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     for site in redis_sites(plan) {
         let layout = layout::build_layout(site.blueprint, site.redis, site.region);
+        if site.redis.spec.is_standalone() {
+            standalone::render_files(&site, &layout, jobs);
+            continue;
+        }
         render_roles(&site, &layout, jobs);
         if site.redis.on_kubernetes() {
             kubernetes::render_files(&site, &layout, jobs);
+            router::render_file(&site, jobs);
         } else {
             hosts::render_files(&site, &layout, jobs);
         }

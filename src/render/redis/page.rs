@@ -34,6 +34,9 @@ pub(super) struct RedisPodsReadme {
     sentinel_port: u16,
     persisted: bool,
     handover_wait: u64,
+    logins: Option<super::logins::RedisLoginsSection>,
+    /// The name of the router, if there is one.
+    router: Option<String>,
 }
 
 /// A key of a Secret that must exist.
@@ -110,5 +113,10 @@ pub(super) fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout) -> Redi
         sentinel_port: redis.spec.ports.sentinel,
         persisted: restart_delay(redis).is_none(),
         handover_wait: HANDOVER_WAIT,
+        logins: super::logins::readme_section(site),
+        router: site
+            .blueprint
+            .has_redis_router(redis)
+            .then(|| names::redis_router(&redis.name)),
     }
 }

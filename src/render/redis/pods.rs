@@ -117,7 +117,11 @@ pub(super) fn node_volumes(redis: &Redis, node: &Node) -> Vec<Value> {
         json!({"name": "tmp", "emptyDir": {"sizeLimit": "16Mi"}}),
     ];
     if redis.spec.auth.enabled {
-        let mut files = vec![&redis.users, &redis.replication, &redis.operator];
+        let mut files = if redis.spec.is_standalone() {
+            vec![&redis.users, &redis.operator]
+        } else {
+            vec![&redis.users, &redis.replication, &redis.operator]
+        };
         if redis.spec.is_sentinel() {
             files.extend([&redis.sentinel_users, &redis.sentinel]);
         }

@@ -2,11 +2,12 @@
 
 use serde::Serialize;
 
+use super::logins::application_rules;
 use super::sentinel::SENTINEL_SECRETS;
 use super::settings::{
     APPLICATION_USER, EXPORTER_FILE, MONITOR_USER, OPERATOR_USER, REPLICATION_USER, SECRETS_FILE, SENTINEL_USER,
 };
-use crate::blueprint::Redis;
+use super::site::RedisSite;
 use crate::blueprint::raw::SecretRef;
 
 /// The roles of the ACL and the files that hold their passwords.
@@ -17,7 +18,11 @@ pub(super) struct RedisAclContext {
     users_new: String,
     secrets: &'static str,
     secrets_new: String,
+    /// `app` comes first. `default` is not listed, because copies of older templates write its line themselves.
     logins: Vec<AclUser>,
+    app_rules: String,
+    /// One server has no replica, and so no password for replication.
+    standalone: bool,
     replication: &'static str,
     replication_file: String,
     /// The environment file of redis_exporter's unit, where it has one.
@@ -34,7 +39,7 @@ struct SentinelSecrets {
     new: String,
     password: String,
     user: &'static str,
-    /// The sentinels' ACL users.
+    /// The sentinels' ACL users. `app` comes first.
     logins: Vec<AclUser>,
 }
 
@@ -51,16 +56,18 @@ struct ExporterFile {
 struct AclUser {
     user: &'static str,
     file: String,
-    rules: &'static str,
+    rules: String,
     purpose: &'static str,
 }
 
 /// The roles of a cluster.
-pub(super) fn acl_context(redis: &Redis) -> RedisAclContext {
-    let login = |user, reference: &SecretRef, rules, purpose| AclUser {
+pub(super) fn acl_context(site: &RedisSite<'_>) -> RedisAclContext {
+    let redis = site.redis;
+    let app_rules = application_rules(site);
+    let login = |user, reference: &SecretRef, rules: &str, purpose| AclUser {
         user,
         file: reference.key.clone(),
-        rules,
+        rules: rules.to_owned(),
         purpose,
     };
     let mut secrets = RedisAclContext {
@@ -70,17 +77,7 @@ pub(super) fn acl_context(redis: &Redis) -> RedisAclContext {
         secrets: SECRETS_FILE,
         secrets_new: format!("{SECRETS_FILE}.new"),
         logins: vec![
-            login(
-                APPLICATION_USER,
-                &redis.password,
-                // Clients that know Sentinel ask a node for its role before they trust it.
-                if redis.spec.is_sentinel() {
-                    "~* &* +@all -@admin -@dangerous +info +role"
-                } else {
-                    "~* &* +@all -@admin -@dangerous +info"
-                },
-                "the services",
-            ),
+            login(APPLICATION_USER, &redis.password, &app_rules, "the services"),
             login(
                 REPLICATION_USER,
                 &redis.replication,
@@ -101,6 +98,8 @@ pub(super) fn acl_context(redis: &Redis) -> RedisAclContext {
                 "redis_exporter",
             ),
         ],
+        app_rules,
+        standalone: redis.spec.is_standalone(),
         replication: REPLICATION_USER,
         replication_file: redis.replication.key.clone(),
         exporter: (!redis.on_kubernetes()).then(|| ExporterFile {
@@ -110,6 +109,9 @@ pub(super) fn acl_context(redis: &Redis) -> RedisAclContext {
         }),
         sentinel: None,
     };
+    if secrets.standalone {
+        secrets.logins.retain(|login| login.user != REPLICATION_USER);
+    }
     if redis.spec.is_sentinel() {
         secrets.logins.push(login(
             SENTINEL_USER,

@@ -142,10 +142,16 @@ pub(in crate::render) fn alert_pages<'a>(
     }
     let stores = RunbookStore::all(blueprint);
     let rendered = applicable_scenarios(blueprint, &stores);
+    let has_only_standalone = !stores.is_empty() && stores.iter().all(|store| store.standalone);
     jobs.in_family(Family::Docs, |jobs| {
         for (alert, notes) in by_name {
             let Some(first) = notes.first() else { continue };
-            let scenario = alert_scenario(alert, first.topic).filter(|scenario| rendered.contains(scenario));
+            let mut scenario = alert_scenario(alert, first.topic);
+            // A missing pod of a datastore can then only be a standalone server.
+            if scenario == Some(scenario::REPLICA) && has_only_standalone && first.topic == "kubernetes" {
+                scenario = Some(scenario::PRIMARY);
+            }
+            let scenario = scenario.filter(|scenario| rendered.contains(scenario));
             let with_page = stores
                 .iter()
                 .filter(|store| scenario.and_then(|scenario| store.template_for(scenario)).is_some());

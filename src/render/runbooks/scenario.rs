@@ -12,19 +12,20 @@ pub(in crate::render) struct RunbookScenario {
     /// Shown on the start page.
     pub symptom: &'static str,
     pub template: &'static str,
-    /// The templates for a Patroni cluster, a CloudNativePG cluster and a Redis store, if they have steps of their own.
-    pub store_templates: Option<(&'static str, &'static str, &'static str)>,
+    /// The templates for Patroni, CloudNativePG, a replicated and a standalone Redis, if they have steps of their own.
+    pub store_templates: Option<[&'static str; 4]>,
 }
 
 /// Defines each scenario, and `ALL`. The paths of the templates follow from the name.
 macro_rules! scenarios {
     (@system $name:literal) => { None };
     (@stores $name:literal) => {
-        Some((
+        Some([
             concat!("runbooks/postgres/", $name, ".md.tera"),
             concat!("runbooks/cloudnative-pg/", $name, ".md.tera"),
             concat!("runbooks/redis/", $name, ".md.tera"),
-        ))
+            concat!("runbooks/redis/standalone/", $name, ".md.tera"),
+        ])
     };
     ($($id:ident, $reach:ident, $name:literal, $title:literal, $symptom:literal;)*) => {
         $(pub(in crate::render) const $id: RunbookScenario = RunbookScenario {

@@ -23,6 +23,10 @@ pub(in crate::render) struct RunbookStore<'a> {
     pods: bool,
     #[serde(skip)]
     uses_cnpg: bool,
+    /// Whether it is a standalone Redis.
+    pub(super) standalone: bool,
+    #[serde(skip)]
+    has_disk: bool,
     backup: bool,
     tls: bool,
     /// PostgreSQL: the stanza of its backups, and its members on hosts.
@@ -86,6 +90,8 @@ impl<'a> RunbookStore<'a> {
                 PostgresRuntime::Patroni | PostgresRuntime::External => format!("{}/patroni/{name}", region.name),
             },
             uses_cnpg: cluster.uses_cnpg(),
+            standalone: false,
+            has_disk: true,
             pods,
             backup,
             // Backup jobs in pods always reach the members over TLS, and the operator always has certificates.
@@ -116,6 +122,8 @@ impl<'a> RunbookStore<'a> {
             pages: format!("redis-{name}/{}", region.name),
             directory: format!("{}/redis/{name}", region.name),
             uses_cnpg: false,
+            standalone: redis.spec.is_standalone(),
+            has_disk: redis.spec.has_volume(),
             pods,
             backup: redis.spec.backup.is_some(),
             tls: tls.is_some_and(|tls| {
@@ -152,11 +160,14 @@ impl<'a> RunbookStore<'a> {
 
     /// The template of its page for a scenario, if it has such a page.
     pub(super) fn template_for(&self, scenario: RunbookScenario) -> Option<&'static str> {
-        let (patroni, cnpg, redis) = scenario.store_templates?;
+        let [patroni, cnpg, replicated, standalone] = scenario.store_templates?;
+        let redis = if self.standalone { standalone } else { replicated };
         let postgres = if self.uses_cnpg { cnpg } else { patroni };
         let applies = match scenario {
             scenario::BACKUPS => self.backup,
             scenario::CERTIFICATE => self.tls,
+            scenario::DISK => self.has_disk,
+            scenario::REPLICA => !self.standalone,
             _ => true,
         };
         applies.then_some(if self.section == "postgres" { postgres } else { redis })
@@ -177,7 +188,11 @@ impl<'a> RunbookStore<'a> {
                 let context = StoreRunbookContext {
                     reference,
                     store: self,
-                    title: scenario.title,
+                    title: if self.standalone && *scenario == scenario::PRIMARY {
+                        "The server is lost"
+                    } else {
+                        scenario.title
+                    },
                     scenario: scenario.name,
                 };
                 jobs.push(

@@ -50,6 +50,10 @@ struct BlueprintFeatures {
     adopted: bool,
     public: bool,
     stores: bool,
+    /// Whether a datastore is a standalone Redis.
+    standalone: bool,
+    /// Whether every datastore is one.
+    only_standalone: bool,
     backups: bool,
     cert_manager: bool,
     unlabelled_nodes: bool,
@@ -197,6 +201,8 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
                 .any(|service| service.spec.adopted.is_some()),
             public: blueprint.services.iter().any(Service::is_public),
             stores: !stores.is_empty(),
+            standalone: stores.iter().any(|store| store.standalone),
+            only_standalone: !stores.is_empty() && stores.iter().all(|store| store.standalone),
             backups: scenarios.contains(&scenario::BACKUPS),
             shared_gateway: blueprint.shares_gateway(),
             unlabelled_nodes: blueprint

@@ -10,7 +10,7 @@ use similar::TextDiff;
 use super::{DiffReport, change_marker, difference_marker, group_by_key, moved_from_suffix, risk_label, times};
 use crate::blueprint::names::ADOPTED;
 use crate::diff::moves::LAYOUT_BEGIN;
-use crate::diff::{CLIENT_SIDE, Change, ChangeKind, Difference, GITOPS, Risk};
+use crate::diff::{CLIENT_SIDE, Change, ChangeKind, Difference, GITOPS, Risk, TimeChange};
 use crate::report::place::{one_line, sanitize_message};
 
 /// Colours, as git has them where it has one.
@@ -26,7 +26,7 @@ impl Paint {
         }
     }
 
-    fn by_marker(self, marker: char, text: &str) -> String {
+    pub(super) fn by_marker(self, marker: char, text: &str) -> String {
         let color = match marker {
             '+' => AnsiColor::Green,
             '-' => AnsiColor::Red,
@@ -37,7 +37,7 @@ impl Paint {
         self.styled(color.on_default(), text)
     }
 
-    fn by_risk(self, risk: Risk, text: &str) -> String {
+    pub(super) fn by_risk(self, risk: Risk, text: &str) -> String {
         let style = match risk {
             Risk::None | Risk::Metadata => Style::new().dimmed(),
             Risk::Reload | Risk::RollingRestart => Style::new(),
@@ -66,7 +66,7 @@ impl ChangeStyle {
 }
 
 /// Whether an object is taken over as it is. Every such object gets the same lines, which would hide the real changes.
-fn is_only_adopted(difference: &Difference) -> bool {
+pub(super) fn is_only_adopted(difference: &Difference) -> bool {
     let is_mark = |change: &Change| {
         change.at.contains(ADOPTED) || change.after.as_ref().is_some_and(|item| item.get(ADOPTED).is_some())
     };
@@ -79,7 +79,7 @@ fn is_only_adopted(difference: &Difference) -> bool {
         && difference.changes.iter().any(is_mark)
 }
 
-/// For people, in colours on a terminal.
+/// Every change, for people, in colours on a terminal.
 pub fn human(report: &DiffReport<'_>, unified: bool, color: bool) -> String {
     let paint = Paint(color);
     let style = ChangeStyle {
@@ -89,48 +89,63 @@ pub fn human(report: &DiffReport<'_>, unified: bool, color: bool) -> String {
     };
     let mut out = String::new();
     for (region, differences) in report.by_region() {
-        let _ = writeln!(out, "{}", paint.styled(Style::new().bold(), &one_line(region)));
+        write_heading(region, paint, &mut out);
         let (labelled, differences): (Vec<_>, Vec<_>) = differences.into_iter().partition(|item| is_only_adopted(item));
         if !labelled.is_empty() {
-            let title = format!("~ adopted objects that get only hagen's labels: {}", labelled.len());
-            let label = paint.by_risk(Risk::Metadata, Risk::Metadata.name());
-            let _ = writeln!(out, "  {}  [{label}]", paint.by_marker('~', &title));
+            write_adopted(labelled.len(), paint, &mut out);
         }
         for difference in differences {
             write_title(difference, &risk_label(difference), paint, &mut out);
-            let from = report
-                .locate_origin(difference)
-                .map(|(path, file, line)| format!(", from {path} ({file}:{line})"));
-            let _ = writeln!(
-                out,
-                "      {}{}",
-                one_line(&difference.artifact),
-                one_line(&from.unwrap_or_default())
-            );
+            write_origin(report, difference, &mut out);
             write_changes(difference, style, &mut out);
         }
         out.push('\n');
     }
-    if !report.comparison.times.is_empty() {
-        let _ = writeln!(
-            out,
-            "{}",
-            paint.styled(Style::new().bold(), "recovery times, in the worst case")
-        );
-        for change in &report.comparison.times {
-            let [scenario, time, subject, verdict] =
-                times::change_cells(change).map(|cell| one_line(&cell).to_string());
-            let verdict = if change.changes_verdict() {
-                paint.styled(Style::new().bold(), &verdict)
-            } else {
-                verdict
-            };
-            let _ = writeln!(out, "  {scenario}: {subject}: {time}; {verdict}");
-        }
-        out.push('\n');
-    }
+    write_times(&Vec::from_iter(&report.comparison.times), 0, paint, &mut out);
     let _ = writeln!(out, "{}", report.summary_line());
     out
+}
+
+pub(super) fn write_heading(text: &str, paint: Paint, out: &mut String) {
+    let _ = writeln!(out, "{}", paint.styled(Style::new().bold(), &one_line(text)));
+}
+
+pub(super) fn write_adopted(count: usize, paint: Paint, out: &mut String) {
+    let title = format!("~ adopted objects that get only hagen's labels: {count}");
+    let label = paint.by_risk(Risk::Metadata, Risk::Metadata.name());
+    let _ = writeln!(out, "  {}  [{label}]", paint.by_marker('~', &title));
+}
+
+pub(super) fn write_origin(report: &DiffReport<'_>, difference: &Difference, out: &mut String) {
+    let from = report
+        .locate_origin(difference)
+        .map(|(path, file, line)| format!(", from {path} ({file}:{line})"));
+    let _ = writeln!(
+        out,
+        "      {}{}",
+        one_line(&difference.artifact),
+        one_line(&from.unwrap_or_default())
+    );
+}
+
+pub(super) fn write_times(changes: &[&TimeChange], omitted: usize, paint: Paint, out: &mut String) {
+    if changes.is_empty() {
+        return;
+    }
+    write_heading("recovery times, in the worst case", paint, out);
+    for change in changes {
+        let [scenario, time, subject, verdict] = times::change_cells(change).map(|cell| one_line(&cell).to_string());
+        let verdict = if change.changes_verdict() {
+            paint.styled(Style::new().bold(), &verdict)
+        } else {
+            verdict
+        };
+        let _ = writeln!(out, "  {scenario}: {subject}: {time}; {verdict}");
+    }
+    if omitted > 0 {
+        let _ = writeln!(out, "  and {omitted} more, whose verdicts do not change");
+    }
+    out.push('\n');
 }
 
 pub(super) fn write_title(difference: &Difference, label: &str, paint: Paint, out: &mut String) {
@@ -330,7 +345,7 @@ pub(super) fn write_changes(difference: &Difference, style: ChangeStyle, out: &m
 }
 
 /// Instructions take one line, except for the YAML of a layout, which people paste.
-fn write_instructions(how: &str, out: &mut String) {
+pub(super) fn write_instructions(how: &str, out: &mut String) {
     let (sentence, layout) = how.split_at(how.find(LAYOUT_BEGIN).unwrap_or(how.len()));
     let _ = writeln!(out, "      = how: {}", one_line(sentence.trim_end()));
     for line in sanitize_message(layout).lines() {

@@ -1,20 +1,15 @@
 //! A comparison for a pull request: always a table, then details as far as they fit; the highest risk first in both.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use super::edits::{ValueEdit, all_edits, without_repeats};
+use super::edits::without_repeats;
+use super::groups::{ChangeLayer, GroupingKey, MAX_ROUTINE_LINES, MAX_TIME_ROWS, NAMED, list_subjects, region_list};
 use super::human::{ChangeStyle, write_changes};
 use super::{DiffReport, GateResults, difference_marker, group_by_key, risk_label, times};
-use crate::diff::{ChangeKind, Difference, Risk, TimeChange};
+use crate::diff::{Difference, Risk, TimeChange};
 use crate::report::fit::{self, LIMIT};
 use crate::report::markdown::{code_span, escape_html, escape_text};
-
-const MAX_TIME_ROWS: usize = 10;
-/// The lines of values in the details of a change that needs at most a restart.
-const MAX_ROUTINE_LINES: usize = 20;
-/// The objects or files that a row or a block names before it counts the others.
-pub(super) const NAMED: usize = 3;
 
 /// For a pull request, in a size that GitHub takes.
 pub fn markdown(report: &DiffReport<'_>) -> String {
@@ -40,12 +35,7 @@ pub(crate) fn gated_markdown(report: &DiffReport<'_>, gates: GateResults<'_>, li
     if all.is_empty() {
         return out;
     }
-    let nearest = all
-        .iter()
-        .copied()
-        .map(ChangeLayer::of)
-        .min()
-        .map_or(ChangeLayer::System, |layer| layer.min(ChangeLayer::Alerts));
+    let nearest = ChangeLayer::nearest(&all);
     all.sort_by_key(|difference| Reverse((difference.risk(), difference.rated_risk())));
     let groups = group_by_key(&all, |difference| GroupingKey::new(difference, nearest));
     out += &render_table(
@@ -89,51 +79,10 @@ fn recovery_times(changes: &[TimeChange], room: usize) -> String {
     let room = room.min(fit::total_size(&rows[..rows.len().min(MAX_TIME_ROWS)]));
     fit::take_fitting(&rows, room, |at| {
         format!(
-            "\n`hagen diff` prints {} more of the recovery times.\n",
+            "\n`hagen diff --verbose` prints {} more of the recovery times.\n",
             rows.len() - at
         )
     })
-}
-
-/// Removes the region directory, so that a file has the same name in every region.
-fn strip_region<'a>(difference: &Difference, subject: &'a str) -> &'a str {
-    subject
-        .strip_prefix(region_name(difference))
-        .and_then(|rest| rest.strip_prefix('/'))
-        .unwrap_or(subject)
-}
-
-fn region_name(difference: &Difference) -> &str {
-    difference.region.as_deref().unwrap_or("global")
-}
-
-fn region_list(group: &[&Difference]) -> String {
-    Vec::from_iter(
-        group
-            .iter()
-            .map(|difference| region_name(difference))
-            .collect::<BTreeSet<_>>(),
-    )
-    .join(", ")
-}
-
-/// The objects and files of a group. Those beyond `most` are counted.
-fn list_subjects(group: &[&Difference], most: usize, quote: fn(&str) -> String) -> String {
-    let mut names = BTreeSet::new();
-    for difference in group {
-        let former = difference
-            .moved_from
-            .as_ref()
-            .map(|from| format!(" (was {})", strip_region(difference, from)));
-        names.insert(format!(
-            "{}{}",
-            strip_region(difference, &difference.subject),
-            former.unwrap_or_default()
-        ));
-    }
-    let mut named = Vec::from_iter(names.iter().take(most).map(|name| quote(name)));
-    named.extend((names.len() > most).then(|| format!("and {} more", names.len() - most)));
-    named.join(", ")
 }
 
 fn table_row(report: &DiffReport<'_>, group: &[&Difference]) -> String {
@@ -187,71 +136,8 @@ pub(super) fn fit_blocks<T>(groups: &[&Vec<T>], room: usize, block: impl Fn(&[T]
     })
 }
 
-/// Alerts follow from the system, and pages from both. Only the first layer that changes has details, and
-/// pages never have any: the text of a runbook would bury the change behind it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum ChangeLayer {
-    System,
-    Alerts,
-    Pages,
-}
-
-impl ChangeLayer {
-    fn of(difference: &Difference) -> Self {
-        if difference.risk() <= Risk::Metadata && difference.subject == difference.artifact {
-            Self::Pages
-        } else if difference.what == ChangeKind::Changed
-            && difference.risk() <= Risk::Reload
-            && difference.is_monitoring()
-        {
-            Self::Alerts
-        } else {
-            Self::System
-        }
-    }
-}
-
-/// Differences with the same key follow from the same edits, and have the same effect.
-#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct GroupingKey<'a> {
-    marker: char,
-    risk: String,
-    reasons: BTreeSet<(&'a str, Option<&'a str>)>,
-    edits: BTreeSet<ValueEdit>,
-}
-
-impl<'a> GroupingKey<'a> {
-    fn new(difference: &'a Difference, nearest: ChangeLayer) -> Self {
-        if ChangeLayer::of(difference) > nearest {
-            Self::of_risk(difference)
-        } else {
-            Self::of_edits(difference)
-        }
-    }
-
-    fn of_risk(difference: &Difference) -> Self {
-        Self {
-            marker: difference_marker(difference),
-            risk: risk_label(difference),
-            ..Self::default()
-        }
-    }
-
-    pub(super) fn of_edits(difference: &'a Difference) -> Self {
-        let reasons = difference
-            .changes
-            .iter()
-            .map(|change| (&*change.graded.why, change.graded.how.as_deref()));
-        Self {
-            reasons: reasons.collect(),
-            edits: all_edits(difference),
-            ..Self::of_risk(difference)
-        }
-    }
-}
-
 fn omitted_note(count: usize) -> String {
-    format!("\nThis comment has no room for the details of {count} more; `hagen diff` prints them all.\n")
+    format!("\nThis comment has no room for the details of {count} more; `hagen diff --verbose` prints them all.\n")
 }
 
 /// The lines that people read of a difference.

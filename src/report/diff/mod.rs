@@ -1,7 +1,9 @@
 //! Formats a comparison as text, JSON, Markdown or Prometheus metrics.
 
+mod brief;
 mod edits;
 mod gate;
+mod groups;
 mod human;
 mod json;
 mod manifests;
@@ -16,6 +18,7 @@ use crate::diagnostics::Place;
 use crate::diff::{ChangeKind, Comparison, Difference, Risk};
 use crate::document::Document;
 
+pub(crate) use brief::brief_text;
 pub(crate) use gate::GateResults;
 pub use human::human;
 pub(crate) use json::gated_json;

@@ -12,6 +12,7 @@ mod text;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::assess::members::count_replicas;
+use crate::blueprint::redis_topology::STANDALONE;
 use crate::blueprint::vendor::ManagedStore;
 use crate::blueprint::{Blueprint, ItemRef, PostgresRole, Region, Service, google, names, raw};
 use crate::plan::calls;
@@ -243,6 +244,8 @@ impl SystemDiagram {
             let managed = ManagedStore::find_redis(spec, &store.name);
             let kind = if managed.is_some() {
                 serialized_name(&store.spec.platform)
+            } else if store.spec.is_standalone() {
+                STANDALONE.to_owned()
             } else {
                 serialized_name(&store.spec.topology)
             };

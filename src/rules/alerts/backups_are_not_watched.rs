@@ -25,6 +25,7 @@
 //! F-PG-12, F-PG-16.
 
 use crate::blueprint::backup_sets::Method;
+use crate::blueprint::names::METRIC_REDIS_SNAPSHOT;
 use crate::document::node::Entry;
 use crate::plan::backups;
 use crate::rules::kubernetes::objects::{node_at, objects_of_kind};
@@ -115,7 +116,16 @@ fn find_unmonitored_backups_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                   of the last backup";
     let of_job = "add an alert on the age of `kube_cronjob_status_last_successful_time`";
     let job = objects_of_kind(files, "CronJob").find(|job| job.name().contains("backup"));
-    let job = job.filter(|_| lacks_alert_on(files, &["kube_cronjob_status_last_successful_time", "kube_job_"]));
+    let job = job.filter(|_| {
+        lacks_alert_on(
+            files,
+            &[
+                "kube_cronjob_status_last_successful_time",
+                "kube_job_",
+                METRIC_REDIS_SNAPSHOT,
+            ],
+        )
+    });
     let job = job.map(|job| (job.place(), "a backup", of_job));
     let archived = archive_mode(files).map(|entry| (Place::Span(entry.value.span), "WAL is archived", of_wal));
     let stored =

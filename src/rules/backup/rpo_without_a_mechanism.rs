@@ -126,7 +126,7 @@ fn check_store(
                     Place::Value(target.at),
                     format!("no more than {:#} may be lost", target.time),
                 )
-                .because("standbys and replicas delete what the primary deletes, and there is no backup (R-BK-25)")
+                .because("only a backup keeps data after its deletion, and there is no backup (R-BK-25)")
                 .fix("add `backup: {…, to: [backup.NAME]}`, with a destination under `backup`"),
         ),
         None if has_any_rpo => Some(

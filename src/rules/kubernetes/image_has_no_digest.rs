@@ -2,8 +2,8 @@
 //!
 //! # What it finds
 //! A blueprint names an image without its digest. There is one finding for all such images. The rule skips adopted
-//! workloads, which keep the images that they run. It also reports a CloudNativePG Cluster that keeps its pods and names
-//! neither an image nor a catalog.
+//! workloads, which keep the images that they run, and the exact releases that hagen itself chooses. It also reports a
+//! CloudNativePG Cluster that keeps its pods and names neither an image nor a catalog.
 //!
 //! # Why it matters
 //! A tag can move. A rollback, a new node or a rebuilt region may then start another image than the one that was tested.
@@ -23,6 +23,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::blueprint::published_images::is_recommended;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -45,7 +46,7 @@ fn find_images_without_digest(blueprint: &Blueprint, findings: &mut Vec<Diagnost
     let mut loose = Vec::from_iter(
         blueprint
             .all_images()
-            .filter(|(image, at)| !image.contains('@') && !is_adopted(at)),
+            .filter(|(image, at)| !image.contains('@') && !is_adopted(at) && !is_recommended(image)),
     );
     // The operator chooses the image of a pool that names none.
     for cluster in blueprint

@@ -76,6 +76,7 @@ pub(crate) static RULE: Rule = Rule {
         "postgres.*.pool.replicas",
         "postgres.*.router.hosts",
         "redis.*.replicasPerShard",
+        "redis.*.topology",
     ],
     check: Check::Both(
         |blueprint, findings| find_single_points_of_failure(&Plan::new(blueprint), findings),
@@ -288,7 +289,14 @@ fn check_redis(redis: &Redis, region: &Region, findings: &mut Vec<Diagnostic>) {
     if !redis.is_self_hosted() || !redis.in_region(region) || matches!(spec.usage, Usage::Cache | Usage::Pubsub) {
         return;
     }
-    if spec.replicas_per_shard == 0 {
+    if spec.is_standalone() {
+        findings.push(single_point_finding(
+            at.key("topology"),
+            format!("Redis `{}` has only one server", redis.name),
+            "every node drain interrupts its clients, and the loss of its node or zone needs manual steps",
+            "for automatic failover behind one address, set `topology: sentinel` and `router: {enabled: true}`",
+        ));
+    } else if spec.replicas_per_shard == 0 {
         let place = at.key("replicasPerShard");
         findings.push(
             single_point_finding(

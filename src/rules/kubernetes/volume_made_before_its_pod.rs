@@ -21,8 +21,9 @@
 //! # Source
 //! Kubernetes, Storage Classes, volume binding mode; kubernetes/kubernetes issue 49906.
 
-use super::objects::{list_at, node_at, objects_of_kind, text_at};
+use super::objects::{list_at, node_at, objects_of_kind};
 use super::workloads::object_label;
+use crate::kubernetes::provisioners::is_zonal_class;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -35,28 +36,12 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(find_immediate_volume_binding),
 };
 
-const ZONAL_PROVISIONERS: [&str; 8] = [
-    "cinder.csi.openstack.org",
-    "disk.csi.azure.com",
-    "ebs.csi.aws.com",
-    "kubernetes.io/aws-ebs",
-    "kubernetes.io/azure-disk",
-    "kubernetes.io/cinder",
-    "kubernetes.io/gce-pd",
-    "pd.csi.storage.gke.io",
-];
-
 fn find_immediate_volume_binding(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for class in objects_of_kind(files, "StorageClass") {
-        let zonal = text_at(class.node, &["provisioner"]).is_some_and(|name| ZONAL_PROVISIONERS.contains(&name));
         let tied = list_at(class.node, &["allowedTopologies"]).next().is_some();
-        // Zone-redundant disks have a `_ZRS` SKU.
-        let several = ["skuName", "skuname"]
-            .iter()
-            .any(|key| text_at(class.node, &["parameters", key]).is_some_and(|kind| kind.ends_with("_ZRS")));
         let mode = node_at(class.node, &["volumeBindingMode"]).filter(|node| !node.is_null());
         let immediate = mode.is_none_or(|node| node.scalar().is_some_and(|mode| &*mode.text == "Immediate"));
-        if !zonal || tied || several || !immediate {
+        if !is_zonal_class(class.node) || tied || !immediate {
             continue;
         }
         findings.push(

@@ -11,6 +11,7 @@ mod automatic_failover_splits_the_brain;
 mod cluster_without_a_standby;
 mod commits_wait_for_queries_on_standbys;
 mod consensus_host_stands_twice;
+mod default_image_is_outdated;
 mod directories_that_others_can_write;
 mod durability_turned_off;
 mod endpoint_of_one_machine;
@@ -152,4 +153,5 @@ pub(crate) static RULES: &[&Rule] = &[
     &router_names_a_missing_backend::RULE,
     &etcd_is_never_compacted::RULE,
     &misspelt_setting_is_ignored::RULE,
+    &default_image_is_outdated::RULE,
 ];

@@ -29,9 +29,12 @@ use super::config_files::{find_directive, first_argument, is_on};
 use super::contents::durable_contents;
 use super::servers::{is_set_at_start, redis_settings};
 use crate::assess::survival::backup::restarts_empty;
+use crate::blueprint::redis_topology::SERVER_LABEL;
 use crate::document::Node;
 use crate::rules::prelude::*;
 use crate::rules::stores::{check_stores, doubted};
+use crate::scan::mounts::find_holder;
+use crate::scan::objects::text_at;
 use crate::scan::stores::model::{StoreEngine, StoreRunner, StoreVolume};
 
 pub(crate) static RULE: Rule = Rule {
@@ -53,19 +56,25 @@ fn find_unpersisted_data(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
         let Some(kept) = durable_contents(redis) else { continue };
         let at = path!["redis", redis.name];
         let here = at.key("persistence");
-        findings.push(
-            RULE.finding(
-                Place::Value(here.key("appendFsync")),
-                format!("a restart of one node of `{}` empties its replicas, too", redis.name),
+        let (title, why) = if redis.spec.is_standalone() {
+            (
+                format!("every restart empties `{}`", redis.name),
+                "the only server writes nothing to disk",
             )
-            .label("no append-only file")
-            .also(Place::Key(here.key("snapshots")), "and no snapshot")
-            .also(Place::Value(at.key("use")), format!("it contains {kept}"))
-            .because(
+        } else {
+            (
+                format!("a restart of one node of `{}` empties its replicas, too", redis.name),
                 "if the primary restarts empty before a failover, its replica copies the empty data set (measured)",
             )
-            .fix("set `appendFsync: everysec`")
-            .edit(here.key("appendFsync"), "everysec"),
+        };
+        findings.push(
+            RULE.finding(Place::Value(here.key("appendFsync")), title)
+                .label("no append-only file")
+                .also(Place::Key(here.key("snapshots")), "and no snapshot")
+                .also(Place::Value(at.key("use")), format!("it contains {kept}"))
+                .because(why)
+                .fix("set `appendFsync: everysec`")
+                .edit(here.key("appendFsync"), "everysec"),
         );
     }
 }
@@ -74,7 +83,7 @@ fn find_unpersisted_data_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
     const DOUBT: &str = "it may contain only data that can be rebuilt";
     for settings in redis_settings(view)
         .into_iter()
-        .filter(|settings| !is_cache(settings.file))
+        .filter(|settings| !is_cache(settings.file) && !is_standalone_server(view, settings.file))
     {
         // This operator's image turns the append-only file on.
         let appends = settings
@@ -95,6 +104,11 @@ fn find_unpersisted_data_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
             .fix(format!("set `{}`", volume.field));
         (!store.configs_of(Kind::Redis).any(is_cache)).then(|| doubted(finding, DOUBT))
     });
+}
+
+/// The blueprint of such a server says what it contains, so the check of that blueprint decides.
+fn is_standalone_server(view: &View<'_>, file: &Node) -> bool {
+    find_holder(view, file).is_some_and(|holder| text_at(holder.node, &["metadata", "labels", SERVER_LABEL]).is_some())
 }
 
 fn is_cache(file: &Node) -> bool {

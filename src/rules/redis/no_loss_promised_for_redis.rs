@@ -86,17 +86,15 @@ fn find_zero_rpo_for_redis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
         for other in places {
             finding = finding.also(Place::Value(other), "the RPO is 0");
         }
-        findings.push(
-            finding
-                .because(
-                    "a primary acknowledges a write before a replica has it, so the last writes are lost with it \
-                     (F-RD-14)",
-                )
-                .fix(format!(
-                    "declare the acceptable loss, such as `redis.{}.objectives: {{rpo: 1m}}`, and use PostgreSQL for \
+        let why = if redis.spec.is_standalone() {
+            "only one volume has the writes since the last backup, so they are lost with it (X-RD-20)"
+        } else {
+            "a primary acknowledges a write before a replica has it, so the last writes are lost with it (F-RD-14)"
+        };
+        findings.push(finding.because(why).fix(format!(
+            "declare the acceptable loss, such as `redis.{}.objectives: {{rpo: 1m}}`, and use PostgreSQL for \
                      data that must not be lost",
-                    redis.name
-                )),
-        );
+            redis.name
+        )));
     }
 }

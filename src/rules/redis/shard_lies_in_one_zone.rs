@@ -56,6 +56,10 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_single_zone_shards(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted()) {
+        // One server is a deliberate choice. The objectives decide whether it is enough.
+        if redis.spec.is_standalone() {
+            continue;
+        }
         if redis.spec.replicas_per_shard == 0 {
             findings.extend(check_unreplicated(redis));
             continue;

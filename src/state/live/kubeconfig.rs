@@ -71,18 +71,23 @@ fn choose_proxy(config: &Config, proxy_url: Option<&str>) -> anyhow::Result<Opti
     Ok(proxy)
 }
 
+/// The name of the context that a client uses. Without a kubeconfig there is none, even if one is named.
+pub(crate) fn context_name(context: Option<&str>) -> Option<String> {
+    let file = merge_files(&kubeconfig_paths()).ok()??;
+    context.map(str::to_owned).or(file.current_context)
+}
+
+fn kubeconfig_paths() -> Vec<PathBuf> {
+    match env::var_os("KUBECONFIG").filter(|list| !list.is_empty()) {
+        Some(list) => env::split_paths(&list).collect(),
+        None => Vec::from_iter(env::home_dir().map(|home| home.join(".kube").join("config"))),
+    }
+}
+
 /// The configuration of a context, and the `proxy-url` of its cluster.
 fn load_config(context: Option<&str>) -> anyhow::Result<(Config, Option<String>)> {
     let list = env::var_os("KUBECONFIG").unwrap_or_default();
-    let paths: Vec<PathBuf> = if list.is_empty() {
-        env::home_dir()
-            .map(|home| home.join(".kube").join("config"))
-            .into_iter()
-            .collect()
-    } else {
-        env::split_paths(&list).collect()
-    };
-    match merge_files(&paths)? {
+    match merge_files(&kubeconfig_paths())? {
         Some(file) => select_context(&file, context),
         // Never fall back to the pod's own cluster if a kubeconfig was named: it could be the wrong one.
         None if !list.is_empty() => bail!("no file of KUBECONFIG exists: {}", list.display()),

@@ -14,14 +14,17 @@ mod proxy;
 mod redis;
 mod regions;
 mod route53;
+mod session;
 mod tls;
 
 use std::collections::BTreeMap;
 
 use super::datastores::{DatastoreAnswers, DatastoreQueries, OpenSlots};
 use super::{Deployed, Dynamic, HAGEN, Layout, Loaded, Node, QueryOptions, SourceError, State, Wanted};
+use crate::kubernetes::api::ClusterApi;
 
 pub use http::push;
+pub(crate) use kubeconfig::context_name;
 
 /// Queries all requested sources: the API servers concurrently, the others in sequence.
 pub fn query(wanted: &Wanted, options: QueryOptions) -> (State, Vec<SourceError>) {
@@ -81,7 +84,20 @@ pub(crate) fn list_namespace(
     run_to_end(namespace::list_namespace(context, name, kinds, options))?
 }
 
+/// Logs in to a cluster, and lets `read` send its requests.
+pub(crate) fn read_cluster<T>(
+    context: Option<&str>,
+    options: QueryOptions,
+    read: impl FnOnce(&dyn ClusterApi) -> T,
+) -> Result<T, SourceError> {
+    with_runtime(|runtime| session::ClusterSession::open(runtime, context, options).map(|session| read(&session)))?
+}
+
 fn run_to_end<T>(queries: impl Future<Output = T>) -> Result<T, SourceError> {
+    with_runtime(|runtime| runtime.block_on(queries))
+}
+
+fn with_runtime<T>(work: impl FnOnce(&tokio::runtime::Runtime) -> T) -> Result<T, SourceError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| {
         SourceError::new(
@@ -90,7 +106,7 @@ fn run_to_end<T>(queries: impl Future<Output = T>) -> Result<T, SourceError> {
             "check whether this machine has run out of threads or file descriptors",
         )
     })?;
-    let result = runtime.block_on(queries);
+    let result = work(&runtime);
     // Dropping the runtime would wait for a name lookup that has already timed out.
     runtime.shutdown_background();
     Ok(result)

@@ -10,7 +10,9 @@ use kube::api::{Api, ApiResource, AttachParams, DynamicObject};
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-use super::super::datastores::{ListedObjects, PodCommand, PodQuery, PodSurvey, ReadFailure};
+use super::super::datastores::{
+    ListedObjects, POD_OF_DEPLOYMENT, PodCommand, PodQuery, PodSurvey, ReadFailure, find_pod,
+};
 use super::kubernetes::{ClusterReader, DiscoveredKind, error_message, is_code};
 use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 
@@ -69,14 +71,19 @@ struct PodCommandRunner<'a> {
 
 impl PodCommandRunner<'_> {
     async fn run(&self, command: &PodCommand) -> Result<String, ReadFailure> {
-        // Without the list of pods, only the attempt shows whether the container runs.
-        if let Ok(pods) = self.pods {
-            let pod = pods.get(&command.pod).ok_or(ReadFailure::NotRunning)?;
-            check_container(pod, command.container)?;
-        }
+        let name = match self.pods {
+            Ok(pods) => {
+                let pod = find_pod(pods, &command.pod).ok_or(ReadFailure::NotRunning)?;
+                check_container(pod, command.container)?;
+                str_or_empty(&pod["metadata"]["name"])
+            }
+            Err(failure) if command.pod.starts_with(POD_OF_DEPLOYMENT) => return Err(failure.clone()),
+            // Without the list of pods, only the attempt shows whether the container runs.
+            Err(_) => &command.pod,
+        };
 
         let api = Api::<Pod>::namespaced(self.reader.client.clone(), self.namespace);
-        match self.reader.request(|| execute(&api, command)).await {
+        match self.reader.request(|| execute(&api, name, command)).await {
             Ok(outcome) => outcome,
             // A WebSocket starts with GET. Newer API servers also ask for `create`, as they do of kubectl.
             Err(error) if is_code(&error, 403) => Err(ReadFailure::Forbidden(format!(
@@ -100,9 +107,9 @@ fn check_container(pod: &Value, name: &str) -> Result<(), ReadFailure> {
 }
 
 /// The outer error is that of the request, and the inner error is that of the command.
-async fn execute(api: &Api<Pod>, command: &PodCommand) -> Result<Result<String, ReadFailure>, kube::Error> {
+async fn execute(api: &Api<Pod>, pod: &str, command: &PodCommand) -> Result<Result<String, ReadFailure>, kube::Error> {
     let params = AttachParams::default().container(command.container);
-    let mut process = api.exec(&command.pod, command.words.clone(), &params).await?;
+    let mut process = api.exec(pod, command.words.clone(), &params).await?;
 
     // Both streams share one connection, so a full buffer of either would block the other.
     let (stdout, stderr) = future::try_join(read_stream(process.stdout()), read_stream(process.stderr())).await?;

@@ -365,6 +365,9 @@ redis:
       image: example.com/redis:7.2.5@OLD
       storage: {size: 20Gi, class: fast}
       backup: {image: example.com/redis-backup:1.0@OLD}
+standalone:
+  extends: redis
+  redis: {main: {topology: standalone}}
 redis-8:
   redis: {main: {image: example.com/redis:8.2.1@OLD}}
 valkey:
@@ -394,6 +397,10 @@ sentinel:
         monitoring: {secret: logins, key: monitoring}
         sentinel: {secret: logins, key: sentinel}
         users: {secret: logins, key: users}
+routed:
+  extends: sentinel
+  redis:
+    main: {router: {enabled: true}, auth: {allowCommands: [keys]}}
 redis-hosts:
   extends: snapshots+keys
   redis:

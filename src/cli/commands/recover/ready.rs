@@ -8,22 +8,26 @@ use crate::blueprint::{Blueprint, ItemRef, Region};
 use crate::cli::args::Rendering;
 use crate::cli::args::recover::{Ready, ReadyFormat};
 use crate::cli::commands::live::send_metrics;
+use crate::cli::commands::preflight;
 use crate::cli::commands::rendering::{self, VerifiedRender};
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure, inputs, paths};
 use crate::diff::{self, Masks, Options, ready::check_stores};
 use crate::env::clock;
+use crate::plan::Plan;
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::probes::{CopyProbe, copy_probes};
-use crate::procedure::site::SiteRole;
+use crate::procedure::site::{RecoverySite, SiteRole};
 use crate::procedure::step::{Phase, RecoveryStep};
 use crate::recover::live::executor::CheckResult;
 use crate::recover::live::journal_store::JournalStore;
+use crate::recover::live::ready::cluster::report::as_recovery_advice;
 use crate::recover::live::ready::output::Readiness;
 use crate::recover::live::ready::result::{ReadyResult, ReadyState, ReadyTopic};
 use crate::recover::live::ready::{databases, declared, operators, room, tools, tree};
 use crate::recover::live::rehearse::{Rehearsal, RehearsalKind};
 use crate::recover::saved::overlay_paths;
+use crate::render::ArtifactSet;
 use crate::report::sanitize_message;
 use crate::state::{self, HAGEN, LiveKind, QueryOptions};
 
@@ -254,7 +258,8 @@ fn compare_region(
             .or_default()
             .push(endpoint.address.clone());
     }
-    if let Some(site) = procedure.sites.iter().find(|site| site.region == *name) {
+    let site = procedure.sites.iter().find(|site| site.region == *name);
+    if let Some(site) = site {
         endpoints.insert((LiveKind::Kubernetes, Some(name.clone())), vec![site.context.clone()]);
     }
     let kinds = [LiveKind::Kubernetes, LiveKind::Prometheus, LiveKind::Patroni];
@@ -278,6 +283,9 @@ fn compare_region(
             .map(|error| Masks::default().text(&format!("{}: {}", error.source, error.why)))
             .collect();
         results = tree::judge_tree(name, &comparison, &unread, args.max_risk);
+        if let Some(site) = site {
+            results.extend(check_prerequisites(blueprint, site, &set)?);
+        }
     } else {
         let names: Vec<String> = uncopied
             .iter()
@@ -294,6 +302,26 @@ fn compare_region(
     }
     results.extend(stores.iter().filter_map(|store| tree::judge_store(store, copies)));
     Ok(results)
+}
+
+/// Makes the checks of `hagen preflight` in a surviving region.
+fn check_prerequisites(
+    blueprint: &Blueprint,
+    site: &RecoverySite,
+    set: &ArtifactSet,
+) -> Result<Vec<ReadyResult>, Failure> {
+    let plans = Plan::new(blueprint).regions;
+    let Some(plan) = plans
+        .iter()
+        .find(|plan| plan.on_kubernetes && plan.region.name == site.region)
+    else {
+        return Ok(Vec::new());
+    };
+    let results = preflight::check_region(blueprint, plan, set, Some(&site.context), QUERY)?;
+    Ok(results
+        .into_iter()
+        .filter_map(|result| as_recovery_advice(&site.region, result))
+        .collect())
 }
 
 /// `None` for a survivor of hosts alone, where a failover starts nothing.

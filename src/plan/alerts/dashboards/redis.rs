@@ -4,6 +4,7 @@ use super::panel::{Goal, Panel, PanelUnit};
 use super::region::{self, NO_GATEWAY};
 use crate::blueprint::placement::{SLOTS, majority};
 use crate::blueprint::{Redis, names};
+use crate::plan::alert_timing::REDIS_SERVER_DOWN;
 use crate::plan::alerts::backup::{has_pushgateway, overdue_after, pushgateway_scope};
 use crate::plan::alerts::context::AlertContext;
 use crate::plan::alerts::redis::allowed_lag;
@@ -17,6 +18,12 @@ pub(crate) fn readiness_panels(context: &AlertContext<'_>, store: &Redis) -> Vec
         return Vec::new();
     }
     let up = scope.metric("redis_up");
+    if store.spec.is_standalone() {
+        let server = Panel::yes_no("Server up", format!("max({up})"))
+            .description("NO DATA: the pod or its exporter does not run.")
+            .runbook(REDIS_SERVER_DOWN.name);
+        return std::iter::once(server).chain(snapshot_panel(context, store)).collect();
+    }
     let primary = scope.select("redis_instance_info", &["role=\"master\""]);
     let primaries = format!("count({primary}) or 0 * count({up})");
     let mut panels = vec![
@@ -96,8 +103,10 @@ fn snapshot_panel(context: &AlertContext<'_>, store: &Redis) -> Option<Panel> {
     let last = format!("max by (shard) ({})", scope.metric(names::METRIC_REDIS_SNAPSHOT));
     let oldest = format!("time() - min({last}) and count({last}) == {}", shards.len());
     let tile = Panel::time(title, oldest, overdue_after(context, alert, &backup.snapshot));
-    Some(
-        tile.description("The shard with the oldest snapshot. NO DATA: a shard has none.")
-            .runbook(alert),
-    )
+    let description = if store.spec.is_standalone() {
+        "NO DATA: no backup has succeeded yet."
+    } else {
+        "The shard with the oldest snapshot. NO DATA: a shard has none."
+    };
+    Some(tile.description(description).runbook(alert))
 }

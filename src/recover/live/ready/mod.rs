@@ -1,5 +1,6 @@
-//! Whether a recovery would work now. A dry run and `recover ready` give the same kind of results.
+//! Whether a recovery would work now. A dry run, `recover ready` and `preflight` give the same kind of results.
 
+pub(crate) mod cluster;
 pub(crate) mod databases;
 pub(crate) mod declared;
 pub(crate) mod operators;
@@ -9,3 +10,5 @@ pub(crate) mod room;
 pub(crate) mod standby;
 pub(crate) mod tools;
 pub(crate) mod tree;
+
+mod placement;

@@ -1,4 +1,4 @@
-//! Whether the regions run versions of CloudNativePG and its plugin that hagen was tested with.
+//! The operators that hagen recognises, and whether the regions of a recovery run tested versions of CloudNativePG.
 
 use std::collections::BTreeSet;
 
@@ -11,25 +11,102 @@ use crate::procedure::Procedure;
 use crate::procedure::site::{RecoverySite, SiteRole};
 use crate::recover::live::executor::{CheckResult, CommandExecutor};
 
-/// A program, and the last part of the names of its images.
-struct OperatorImages {
-    program: OutsideProgram,
-    /// The image of its own Deployment.
-    own: &'static str,
-    /// The image of the container that it adds to each database pod.
-    injected: &'static str,
+/// How to recognise and install the controller of an API group.
+pub(super) struct KnownOperator {
+    pub program: OutsideProgram,
+    /// The end of the names of its API groups.
+    group: &'static str,
+    /// The last part of the name of its Deployment's image.
+    pub image: &'static str,
+    /// The names and name labels that its manifests and charts give to that Deployment.
+    pub names: &'static [&'static str],
+    source: OperatorSource,
 }
 
-const OPERATOR: OperatorImages = OperatorImages {
+enum OperatorSource {
+    /// A repository on GitHub, and the file of its releases that installs the operator.
+    Manifest(&'static str, &'static str),
+    /// The website, for an operator whose installation takes decisions.
+    Manual(&'static str),
+}
+
+pub(super) const CNPG: KnownOperator = KnownOperator {
     program: OutsideProgram::CloudnativePg,
-    own: "cloudnative-pg",
-    injected: "cloudnative-pg",
+    group: "postgresql.cnpg.io",
+    image: "cloudnative-pg",
+    names: &["cloudnative-pg", "cnpg-controller-manager"],
+    source: OperatorSource::Manifest("cloudnative-pg/cloudnative-pg", "cnpg-VERSION.yaml"),
 };
-const PLUGIN: OperatorImages = OperatorImages {
+pub(super) const PLUGIN: KnownOperator = KnownOperator {
     program: OutsideProgram::BarmanPlugin,
-    own: "plugin-barman-cloud",
-    injected: "plugin-barman-cloud-sidecar",
+    group: "barmancloud.cnpg.io",
+    image: "plugin-barman-cloud",
+    names: &["plugin-barman-cloud", "barman-cloud"],
+    source: OperatorSource::Manifest("cloudnative-pg/plugin-barman-cloud", "manifest.yaml"),
 };
+pub(super) const CERT_MANAGER: KnownOperator = KnownOperator {
+    program: OutsideProgram::CertManager,
+    group: "cert-manager.io",
+    image: "cert-manager-controller",
+    names: &["cert-manager"],
+    source: OperatorSource::Manifest("cert-manager/cert-manager", "cert-manager.yaml"),
+};
+
+/// In the order of their installation.
+pub(super) static KNOWN_OPERATORS: [KnownOperator; 7] = [
+    CERT_MANAGER,
+    CNPG,
+    PLUGIN,
+    KnownOperator {
+        program: OutsideProgram::ExternalSecrets,
+        group: "external-secrets.io",
+        image: "external-secrets",
+        names: &["external-secrets"],
+        source: OperatorSource::Manual("https://external-secrets.io"),
+    },
+    KnownOperator {
+        program: OutsideProgram::PrometheusOperator,
+        group: "monitoring.coreos.com",
+        image: "prometheus-operator",
+        names: &["prometheus-operator"],
+        source: OperatorSource::Manual("https://prometheus-operator.dev"),
+    },
+    KnownOperator {
+        program: OutsideProgram::Istio,
+        group: ".istio.io",
+        image: "pilot",
+        names: &["istiod"],
+        source: OperatorSource::Manual("https://istio.io"),
+    },
+    KnownOperator {
+        program: OutsideProgram::Keda,
+        group: "keda.sh",
+        image: "keda",
+        names: &["keda-operator"],
+        source: OperatorSource::Manual("https://keda.sh"),
+    },
+];
+
+impl KnownOperator {
+    pub(super) fn serves(&self, api_version: &str) -> bool {
+        api_version
+            .split_once('/')
+            .is_some_and(|(group, _)| group.ends_with(self.group))
+    }
+
+    /// The command that installs the tested version, or where to read how.
+    pub(super) fn installation(&self, kubectl: &str) -> String {
+        let versions = self.program.versions();
+        match self.source {
+            OperatorSource::Manifest(repository, file) => {
+                let release = format!("https://github.com/{repository}/releases/download/v{}", versions.tested);
+                let file = file.replace("VERSION", versions.tested);
+                format!("{kubectl} apply --server-side -f {release}/{file}")
+            }
+            OperatorSource::Manual(website) => format!("install it ({}): {website}", versions.requirement()),
+        }
+    }
+}
 
 pub(crate) fn check_operator_versions(
     executor: &CommandExecutor,
@@ -39,21 +116,22 @@ pub(crate) fn check_operator_versions(
     if blueprint.cnpg_clusters().next().is_none() {
         return Vec::new();
     }
-    let mut operators = vec![OPERATOR];
+    // Each operator, with the image of the container that it adds to the database pods.
+    let mut operators = vec![(CNPG, CNPG.image)];
     if blueprint.cnpg_clusters().any(|cluster| cluster.spec.backup.is_some()) {
-        operators.push(PLUGIN);
+        operators.push((PLUGIN, "plugin-barman-cloud-sidecar"));
     }
 
     let mut results = Vec::new();
     for site in procedure.sites.iter().filter(|site| needs_operator(blueprint, site)) {
         let deployed = deployment_images(executor, site, blueprint.operator_namespace());
         let injected = injected_images(executor, site);
-        for operator in &operators {
+        for (operator, injected_image) in &operators {
             // Pods keep the former image until they are replaced, so the Deployment comes first. But many users may
             // not read the operator's namespace.
-            let mut tags = tags_of(&deployed, operator.own);
+            let mut tags = tags_of(&deployed, operator.image);
             if tags.is_empty() {
-                tags = tags_of(&injected, operator.injected);
+                tags = tags_of(&injected, injected_image);
             }
             if tags.is_empty() {
                 tags.insert("");

@@ -37,24 +37,6 @@ impl Readiness<'_> {
         self.worst_state() == ReadyState::Ok
     }
 
-    fn verdict(&self) -> &'static str {
-        match self.worst_state() {
-            ReadyState::Ok => "ready",
-            ReadyState::Problem => "not-ready",
-            ReadyState::Unknown | ReadyState::Note | ReadyState::Warning => "unknown",
-        }
-    }
-
-    fn label(&self, result: &ReadyResult) -> &'static str {
-        match result.state {
-            ReadyState::Note | ReadyState::Ok => result.state.name(),
-            ReadyState::Warning => "WARNING",
-            ReadyState::Unknown if self.is_accepted(result) => "ACCEPTED",
-            ReadyState::Unknown => "UNKNOWN",
-            ReadyState::Problem => "PROBLEM",
-        }
-    }
-
     /// The worst comes last, beside the verdict.
     pub(crate) fn to_text(&self) -> String {
         let mut results: Vec<&ReadyResult> = self.results.iter().collect();
@@ -62,7 +44,7 @@ impl Readiness<'_> {
         results.sort_by_key(|result| (needs_attention(result.state), result.state, result.topic));
         let mut text = String::new();
         for result in &results {
-            let word = self.label(result);
+            let word = result.state.label(self.is_accepted(result));
             let step = result.step.as_ref().map(|id| format!("{id}: ")).unwrap_or_default();
             let _ = writeln!(text, "{word:8} {:8} {step}{}", result.topic.name(), result.text());
         }
@@ -81,22 +63,15 @@ impl Readiness<'_> {
             "{text}{}, plan \"{}\": {}. Problems: {problems}, unknown: {unknown}, ok: {ok}. Nothing was changed.\n",
             self.procedure.system,
             self.procedure.title(),
-            self.verdict().replace('-', " ").to_uppercase()
+            self.worst_state().verdict().replace('-', " ").to_uppercase()
         )
     }
 
     pub(crate) fn to_json(&self) -> Value {
-        let results = self.results.iter().map(|result| {
-            json!({
-                "topic": result.topic.name(),
-                "subject": result.subject,
-                "state": result.state.name(),
-                "detail": result.detail,
-                "step": result.step,
-                "accepted": self.is_accepted(result),
-                "warning": result.state == ReadyState::Warning,
-            })
-        });
+        let results = self
+            .results
+            .iter()
+            .map(|result| result.to_json(self.is_accepted(result)));
         json!({
             "schema": "hagen.dev/ready/v1",
             "blueprint": self.procedure.system,
@@ -104,7 +79,7 @@ impl Readiness<'_> {
             "lost": self.procedure.intent.lost,
             "to": self.procedure.intent.to,
             "askedAt": self.asked_at,
-            "verdict": self.verdict(),
+            "verdict": self.worst_state().verdict(),
             "results": results.collect::<Vec<_>>(),
         })
     }

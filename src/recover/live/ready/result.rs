@@ -1,4 +1,6 @@
-//! One result of a dry run or of `recover ready`.
+//! One result of a dry run, of `recover ready` or of `preflight`.
+
+use serde_json::{Value, json};
 
 use crate::recover::live::executor::CheckResult;
 
@@ -15,6 +17,13 @@ pub(crate) enum ReadyTopic {
     Hold,
     Tools,
     Step,
+    Api,
+    Operator,
+    Version,
+    Zone,
+    Storage,
+    Object,
+    Secret,
 }
 
 impl ReadyTopic {
@@ -30,6 +39,13 @@ impl ReadyTopic {
             Self::Hold => "hold",
             Self::Tools => "tools",
             Self::Step => "step",
+            Self::Api => "api",
+            Self::Operator => "operator",
+            Self::Version => "version",
+            Self::Zone => "zone",
+            Self::Storage => "storage",
+            Self::Object => "object",
+            Self::Secret => "secret",
         }
     }
 
@@ -45,7 +61,40 @@ impl ReadyTopic {
             subject: subject.into(),
             state,
             detail,
+            fix: None,
             step: None,
+        }
+    }
+
+    /// A prerequisite that is met. Here and in the next two functions, `subject` names the prerequisite.
+    pub(crate) fn pass(self, subject: impl Into<String>, seen: impl Into<String>) -> ReadyResult {
+        ReadyResult {
+            detail: Some(seen.into()),
+            ..self.judge(subject, CheckResult::Yes)
+        }
+    }
+
+    pub(crate) fn problem(
+        self,
+        subject: impl Into<String>,
+        seen: impl Into<String>,
+        fix: impl Into<String>,
+    ) -> ReadyResult {
+        ReadyResult {
+            fix: Some(fix.into()),
+            ..self.judge(subject, CheckResult::No(seen.into()))
+        }
+    }
+
+    pub(crate) fn unknown(
+        self,
+        subject: impl Into<String>,
+        why: impl Into<String>,
+        fix: impl Into<String>,
+    ) -> ReadyResult {
+        ReadyResult {
+            fix: Some(fix.into()),
+            ..self.judge(subject, CheckResult::Unknown(why.into()))
         }
     }
 
@@ -55,6 +104,7 @@ impl ReadyTopic {
             subject: subject.into(),
             state: ReadyState::Note,
             detail,
+            fix: None,
             step: None,
         }
     }
@@ -88,6 +138,25 @@ impl ReadyState {
             Self::Problem => "problem",
         }
     }
+
+    pub(crate) const fn label(self, is_accepted: bool) -> &'static str {
+        match self {
+            Self::Note | Self::Ok => self.name(),
+            Self::Warning => "WARNING",
+            Self::Unknown if is_accepted => "ACCEPTED",
+            Self::Unknown => "UNKNOWN",
+            Self::Problem => "PROBLEM",
+        }
+    }
+
+    /// The verdict on results of which this state is the worst.
+    pub(crate) const fn verdict(self) -> &'static str {
+        match self {
+            Self::Ok => "ready",
+            Self::Problem => "not-ready",
+            Self::Unknown | Self::Note | Self::Warning => "unknown",
+        }
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -97,6 +166,8 @@ pub(crate) struct ReadyResult {
     pub state: ReadyState,
     /// What was seen, and what to do about it.
     pub detail: Option<String>,
+    /// What to do, one step on each line, if `detail` does not say it.
+    pub fix: Option<String>,
     /// The id of the step that it comes from.
     pub step: Option<String>,
 }
@@ -109,6 +180,19 @@ impl ReadyResult {
             None => name == self.topic.name(),
         };
         is_named && self.state == ReadyState::Unknown
+    }
+
+    pub(crate) fn to_json(&self, is_accepted: bool) -> Value {
+        json!({
+            "topic": self.topic.name(),
+            "subject": self.subject,
+            "state": self.state.name(),
+            "detail": self.detail,
+            "fix": self.fix,
+            "step": self.step,
+            "accepted": is_accepted,
+            "warning": self.state == ReadyState::Warning,
+        })
     }
 
     /// The subject of a check that does not hold would read as a fact, so it is marked as wanted.

@@ -6,14 +6,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
-use serde_json::{Value, json};
+use serde_json::Value;
 
+use super::placement::{instance_pod, may_run_on};
 use super::result::{ReadyResult, ReadyTopic};
 use crate::blueprint::cloudnative::RESTORE_SOURCE;
 use crate::knowledge::quantities::kubernetes_quantity;
-use crate::kubernetes::node_selection::NodeSelection;
 use crate::kubernetes::requests::{pod_amount, quantity};
-use crate::kubernetes::tree::array_or_empty;
 use crate::procedure::site::{RecoverySite, jsonpath_per_item};
 use crate::recover::live::executor::{CheckResult, CommandExecutor};
 
@@ -29,30 +28,6 @@ struct PodDemand {
 
 fn object_name(object: &Value) -> &str {
     object["metadata"]["name"].as_str().unwrap_or_default()
-}
-
-impl PodDemand {
-    fn may_run_on(&self, node: &Value) -> bool {
-        let is_tolerated = |taint: &Value| {
-            array_or_empty(&self.pod["tolerations"]).iter().any(|toleration| {
-                ["key", "effect"]
-                    .iter()
-                    .all(|key| toleration[key].is_null() || toleration[key] == taint[key])
-                    && (toleration["operator"] == "Exists" || toleration["value"] == taint["value"])
-            })
-        };
-        let Some(selection) = self.pod.as_object().map(NodeSelection::from_pod) else {
-            return false;
-        };
-        node["spec"]["unschedulable"] != true
-            && array_or_empty(&node["status"]["conditions"])
-                .iter()
-                .any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
-            && array_or_empty(&node["spec"]["taints"])
-                .iter()
-                .all(|taint| taint["effect"] == "PreferNoSchedule" || is_tolerated(taint))
-            && selection.allows(|condition| condition.accepts(node["metadata"]["labels"][condition.key].as_str()))
-    }
 }
 
 /// `staged` are the site's objects after the failover. `most_nodes` is `nodes.count` of its region.
@@ -128,11 +103,7 @@ fn list_demands(staged: &[Value], running: &[Value]) -> Vec<PodDemand> {
             ),
             // Any other Cluster runs already, even if it was once restored.
             "Cluster" if spec["bootstrap"]["recovery"]["source"] == RESTORE_SOURCE && spec["replica"].is_null() => {
-                let mut pod = json!({"containers": [{"resources": spec["resources"]}]});
-                for key in ["nodeSelector", "tolerations"] {
-                    pod[key] = spec["affinity"][key].clone();
-                }
-                (spec["instances"].as_i64(), pod)
+                (spec["instances"].as_i64(), instance_pod(spec))
             }
             _ => return None,
         };
@@ -200,7 +171,11 @@ fn place_pods(demands: &[PodDemand], nodes: &[Value], requested: &BTreeMap<Strin
     for demand in demands {
         let size = RESOURCES.map(|resource| pod_amount(&demand.pod, resource));
         let mut count = demand.count;
-        for (_, free) in nodes.iter().zip(&mut free).filter(|(node, _)| demand.may_run_on(node)) {
+        for (_, free) in nodes
+            .iter()
+            .zip(&mut free)
+            .filter(|(node, _)| may_run_on(&demand.pod, node))
+        {
             let fitting = free
                 .iter()
                 .zip(size)

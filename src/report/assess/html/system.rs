@@ -16,7 +16,7 @@ fn item_and_part(component: &Component) -> Option<(String, &'static str)> {
         Kind::Service => "",
         Kind::Member => "members",
         Kind::Etcd => "etcd",
-        Kind::Router => "routers",
+        Kind::Router | Kind::RedisRouter => "routers",
         Kind::Pool => "pools",
         Kind::RedisNode => "nodes",
         Kind::Sentinel => "sentinels",

@@ -16,7 +16,13 @@ from regions import PATIENCE
 
 # The user's changes to the proposal. Each member costs CPU time.
 CHOICES = """backup: {databases: {endpoint: store.recover.example.com}}
-postgres: {main: {version: 18, members: 2, parameters: {shared_buffers: 32MB}, migrateFrom: {admin: null}}}
+postgres:
+  main:
+    version: 18
+    image: ghcr.io/cloudnative-pg/postgresql:18.7-standard-trixie
+    members: 2
+    parameters: {shared_buffers: 32MB}
+    migrateFrom: {admin: null}
 """
 # The times that no drill measures. The first line continues the constants of a report.
 HUMAN_TIMES = """    notice: {worst: 5m, basis: guess, date: 2027-01-01}

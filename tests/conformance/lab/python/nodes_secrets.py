@@ -1,72 +1,44 @@
-"""Creates the namespace and the Secrets that the README of a rendered output asks for. Existing Secrets stay.
+"""Runs the secrets.sh of a rendered output, with a stand-in for each value that a user would provide.
 
     python3 -m nodes_secrets OUT REGION
 """
+import os
 import pathlib
 import re
-import secrets
+import shutil
+import subprocess
 import sys
-import tempfile
 
-import yaml
+from nodes_api import run
 
-from nodes_api import CLUSTER, call, items, run
-
-# A row of the README's table begins with the Secret and its key.
-REQUIRED_KEY = re.compile(r"^\| `([\w.-]+)` \| `([\w.-]+)` \|", re.MULTILINE)
+MISSING_VARIABLE = re.compile(r"set (SECRET_\w+) or")
 
 
-def read_objects(region):
-    files = sorted((region / "kubernetes").glob("*.yaml"))
-    return [found for file in files for found in yaml.load_all(file.read_text(), yaml.CSafeLoader) if found and "metadata" in found]
+def add_script(output: pathlib.Path) -> pathlib.Path:
+    """0.5.0 rendered no secrets.sh. Returns a copy of its output with today's, which then creates the Redis users of 0.5.0."""
+    copy = output.with_name("with-secrets")
+    shutil.rmtree(copy, ignore_errors=True)
+    run(os.environ["HAGEN"], "render", output.with_name("blueprint.yaml"), "-o", copy, "--quiet")
+    shutil.copytree(output, copy, dirs_exist_ok=True)
+    return copy
 
 
-def issue_certificate(directory, secret, namespace, objects):
-    """The certificate names every Service and its pods. pgBackRest also requires the cluster's name as the common name."""
-    services = [found["metadata"]["name"] for found in objects if found["kind"] == "Service"]
-    domains = [f"{service}.{namespace}.{suffix}" for service in services for suffix in ("svc", "svc.cluster.local")]
-    names = ",".join(f"DNS:{name}" for name in [*services, *domains, *(f"*.{domain}" for domain in domains)])
-    run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
-        "-keyout", directory / "tls.key", "-out", directory / "tls.crt", "-subj", f"/CN={secret.removesuffix('-pgbackrest')}",
-        "-CA", CLUSTER / "ca.crt", "-CAkey", CLUSTER / "ca.key", "-addext", "basicConstraints=CA:FALSE", "-addext", f"subjectAltName={names}")
-    (directory / "ca.crt").write_text((CLUSTER / "ca.crt").read_text())
+def create(region: pathlib.Path) -> str:
+    """Takes the directory of a region, and returns what the script printed."""
+    output = region.parent
+    if not (output / "secrets.sh").exists():
+        output = add_script(output)
+    script = output / "secrets.sh"
+    if not script.exists():
+        return ""
 
-
-def user_list(secret, values, objects):
-    members = next(found for found in objects if found["kind"] == "StatefulSet" and found["metadata"]["name"] == secret)
-    variables = members["spec"]["template"]["spec"]["containers"][0]["env"]
-    user = next(variable["value"] for variable in variables if variable["name"] == "APPLICATION_USER")
-    return f'"{user}" "{values["application-password"]}"\n"monitor" "{values["monitoring-password"]}"\n'
-
-
-def generate(secret, keys, region, namespace, objects):
-    with tempfile.TemporaryDirectory() as scratch:
-        directory = pathlib.Path(scratch)
-        if "tls.crt" in keys:
-            issue_certificate(directory, secret, namespace, objects)
-        if "users.acl" in keys:
-            run("sh", region / "redis" / secret.removeprefix("redis-") / "secrets.sh", directory)
-        values = {key: (directory / key).read_text() if (directory / key).exists() else secrets.token_hex(16) for key in keys}
-    if "userlist.txt" in keys:
-        values["userlist.txt"] = user_list(secret, values, objects)
-    return values
-
-
-def create(region):
-    """Takes the directory of a region, and returns the name of the namespace."""
-    objects = read_objects(region)
-    namespace = next(found["metadata"]["name"] for found in objects if found["kind"] == "Namespace")
-    if all(found["metadata"]["name"] != namespace for found in items("/api/v1/namespaces")):
-        run("kubectl", "create", "namespace", namespace)
-
-    required = {}
-    for secret, key in REQUIRED_KEY.findall((region.parent / "README.md").read_text()):
-        required.setdefault(secret, []).append(key)
-    path = f"/api/v1/namespaces/{namespace}/secrets"
-    for secret in required.keys() - {found["metadata"]["name"] for found in items(path)}:
-        call("POST", path, {"metadata": {"name": secret}, "stringData": generate(secret, required[secret], region, namespace, objects)})
-    return namespace
+    command = [script, "--apply", f"{output}-secrets"]
+    first = subprocess.run(command, capture_output=True, text=True, check=False)
+    if first.returncode == 0:
+        return first.stdout
+    variables = [f"{name}=stand-in" for name in MISSING_VARIABLE.findall(first.stderr)]
+    return first.stdout + run("env", *variables, *command)
 
 
 if __name__ == "__main__":
-    create(pathlib.Path(*sys.argv[1:]))
+    print(create(pathlib.Path(*sys.argv[1:])))

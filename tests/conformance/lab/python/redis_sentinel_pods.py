@@ -132,6 +132,11 @@ def starts(pods, figures):
     nodes, sentinels = (pods.figures(pods.first, monitor) for monitor in pods.objects["PodMonitor"])
     check("redis_up 1" in nodes and any(line.startswith('redis_instance_info{') and 'role="master"' in line for line in nodes), f"of the node: {nodes}")
     check("redis_up 1" in sentinels and any(line.startswith("redis_sentinel_master_status{") for line in sentinels), f"of the sentinel: {sentinels}")
+    if pods.login():
+        step("a node does not count as synced if its sentinel refuses to list its peers")
+        pods.cli(pods.first, "acl", "setuser", "operator", "-sentinel", port="sentinel")
+        check(not pods.probe(pods.first, "synced"), "it counts as synced")
+        pods.cli(pods.first, "acl", "setuser", "operator", "+@all", port="sentinel")
     step("a setting changed by hand in one sentinel is set back")
     pods.cli(pods.first, "sentinel", "set", pods.store, "parallel-syncs", "2", port="sentinel")
     check("sentinel set" in pods.job("Job", "bootstrap"), "it did nothing")

@@ -1,0 +1,80 @@
+//! Fills in the published images that a blueprint needs and does not name.
+
+use std::collections::BTreeMap;
+
+use crate::blueprint::extensions::Extensions;
+use crate::blueprint::published_images::PublishedImage;
+use crate::blueprint::{Derived, raw};
+use crate::document::Path;
+use crate::path;
+
+#[derive(Default)]
+struct FilledImages(BTreeMap<String, Derived>);
+
+impl FilledImages {
+    fn fill(&mut self, field: &mut Option<raw::Image>, at: &Path, default: PublishedImage) {
+        if field.is_some() {
+            return;
+        }
+        *field = Some(raw::Image::new(default.image()));
+        let derived = Derived {
+            value: default.image().to_owned(),
+            because: "the image that its project publishes (F-K8-30)".to_owned(),
+        };
+        self.0.insert(at.to_string(), derived);
+    }
+}
+
+pub(super) fn fill_images(spec: &mut raw::Blueprint, extensions: &Extensions) -> BTreeMap<String, Derived> {
+    let mut filled = FilledImages::default();
+    for (name, cluster) in &mut spec.postgres {
+        // Without etcd the router is optional, and its image is what turns it on.
+        if has_patroni_pods(cluster) && cluster.consensus.kind == raw::ConsensusKind::Etcd {
+            let etcd = path!["postgres", name, "consensus", "image"];
+            filled.fill(&mut cluster.consensus.image, &etcd, PublishedImage::Etcd);
+            let router = path!["postgres", name, "router", "image"];
+            filled.fill(&mut cluster.router.image, &router, PublishedImage::Haproxy);
+        }
+    }
+    for (name, store) in spec.redis.iter_mut().filter(|(_, store)| has_redis_pods(store)) {
+        filled.fill(&mut store.image, &path!["redis", name, "image"], PublishedImage::Redis);
+    }
+
+    // An exporter is a sidecar. If it came unasked, an upgrade of hagen would restart the datastores.
+    if extensions.monitoring.exporters.defaults == Some(true) && spec.prometheus().is_some() {
+        fill_exporters(spec, &mut filled);
+    }
+    filled.0
+}
+
+fn fill_exporters(spec: &mut raw::Blueprint, filled: &mut FilledImages) {
+    let Some(raw::Monitoring { exporters, .. }) = &mut spec.monitoring else {
+        return;
+    };
+    let at = path!["monitoring", "exporters"];
+    for cluster in spec.postgres.values().filter(|cluster| has_patroni_pods(cluster)) {
+        filled.fill(
+            &mut exporters.postgres,
+            &at.key("postgres"),
+            PublishedImage::PostgresExporter,
+        );
+        if cluster.pool.kind == raw::PoolKind::Pgbouncer {
+            filled.fill(
+                &mut exporters.pgbouncer,
+                &at.key("pgbouncer"),
+                PublishedImage::PgbouncerExporter,
+            );
+        }
+    }
+    if spec.redis.values().any(has_redis_pods) {
+        filled.fill(&mut exporters.redis, &at.key("redis"), PublishedImage::RedisExporter);
+    }
+}
+
+fn has_patroni_pods(cluster: &raw::Postgres) -> bool {
+    cluster.uses_patroni() && cluster.platform == raw::StorePlatform::Kubernetes
+}
+
+fn has_redis_pods(store: &raw::Redis) -> bool {
+    store.platform == raw::StorePlatform::Kubernetes
+}

@@ -1,0 +1,198 @@
+//! The default text of a comparison. It says each edit once, as the comment on a pull request does.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+use super::edits::without_repeats;
+use super::groups::{ChangeLayer, GroupingKey, MAX_ROUTINE_LINES, MAX_TIME_ROWS, NAMED, list_subjects, region_list};
+use super::human::{
+    ChangeStyle, Paint, is_only_adopted, write_adopted, write_changes, write_heading, write_instructions, write_origin,
+    write_times, write_title,
+};
+use super::{DiffReport, difference_marker, group_by_key, risk_label};
+use crate::diff::moves::LAYOUT_BEGIN;
+use crate::diff::{Difference, Risk};
+use crate::report::place::one_line;
+
+struct BriefText<'a> {
+    report: &'a DiffReport<'a>,
+    style: ChangeStyle,
+    out: String,
+    /// Whether `--verbose` would show more.
+    is_shortened: bool,
+}
+
+pub(crate) fn brief_text(report: &DiffReport<'_>, color: bool) -> String {
+    let mut text = BriefText {
+        report,
+        style: ChangeStyle {
+            paint: Paint(color),
+            ..ChangeStyle::PLAIN
+        },
+        out: String::new(),
+        is_shortened: false,
+    };
+    text.write_differences();
+    text.write_recovery_times();
+    if text.is_shortened {
+        text.out.push_str("Run with --verbose to see every change.\n");
+    }
+    text.out + &report.summary_line() + "\n"
+}
+
+/// Whether a difference needs at most a restart. Nothing is left out of any other difference.
+fn is_routine(difference: &Difference) -> bool {
+    difference.is_rated()
+        && difference.risk() <= Risk::RollingRestart
+        && !instructions(difference).any(|how| how.contains(LAYOUT_BEGIN))
+}
+
+fn instructions(difference: &Difference) -> impl Iterator<Item = &str> {
+    difference
+        .changes
+        .iter()
+        .filter_map(|change| change.graded.how.as_deref())
+}
+
+fn change_text(difference: &Difference, style: ChangeStyle) -> String {
+    let mut text = String::new();
+    write_changes(difference, style, &mut text);
+    text
+}
+
+impl BriefText<'_> {
+    fn write_differences(&mut self) {
+        let style = self.style;
+        let all = self.report.comparison.differences.iter();
+        let (adopted, all): (Vec<_>, Vec<_>) = all.partition(|difference| is_only_adopted(difference));
+        let nearest = ChangeLayer::nearest(&all);
+        // A risky or unrated difference shares its lines only with differences that have exactly the same lines.
+        let groups = group_by_key(&all, |difference| {
+            let exact = (!is_routine(difference)).then(|| change_text(difference, style));
+            (GroupingKey::new(difference, nearest), exact)
+        });
+        let (following, groups): (Vec<_>, Vec<_>) = groups
+            .into_iter()
+            .partition(|group| is_routine(group[0]) && ChangeLayer::of(group[0]) > nearest);
+        let adopted = group_by_key(&adopted, |difference| &difference.region);
+
+        let mut sections = BTreeMap::<String, Vec<&[&Difference]>>::new();
+        for group in adopted.iter().chain(&groups) {
+            sections.entry(region_list(group)).or_default().push(group);
+        }
+        for (regions, groups) in sections {
+            write_heading(&regions, style.paint, &mut self.out);
+            for group in groups {
+                if is_only_adopted(group[0]) {
+                    write_adopted(group.len(), style.paint, &mut self.out);
+                } else {
+                    self.write_titles(group);
+                    self.write_details(group);
+                }
+            }
+            self.out.push('\n');
+        }
+
+        if !following.is_empty() {
+            write_heading("other changes", style.paint, &mut self.out);
+            for group in &following {
+                self.write_names(group);
+                // Otherwise the entries above explain these changes.
+                if groups.is_empty() {
+                    self.write_reasons(group);
+                }
+            }
+            self.out.push('\n');
+        }
+    }
+
+    /// One line for the alerts or pages that follow from another change.
+    fn write_names(&mut self, group: &[&Difference]) {
+        let paint = self.style.paint;
+        let marker = difference_marker(group[0]);
+        let names = paint.by_marker(marker, &format!("{marker} {}", list_subjects(group, NAMED, one_line)));
+        let label = paint.by_risk(group[0].risk(), &risk_label(group[0]));
+        let _ = writeln!(self.out, "  {names}  [{label}]  in {}", one_line(&region_list(group)));
+
+        let steps: BTreeSet<&str> = group.iter().copied().flat_map(instructions).collect();
+        for how in steps {
+            write_instructions(how, &mut self.out);
+        }
+        self.is_shortened = true;
+    }
+
+    fn write_reasons(&mut self, group: &[&Difference]) {
+        let changes = group.iter().flat_map(|difference| &difference.changes);
+        let reasons: BTreeSet<&str> = changes.map(|change| &*change.graded.why).collect();
+        for why in reasons {
+            let _ = writeln!(self.out, "      = {}", one_line(why));
+        }
+    }
+
+    fn write_titles(&mut self, group: &[&Difference]) {
+        let subjects = group_by_key(group, |difference| (&difference.subject, &difference.moved_from));
+        let most = if is_routine(group[0]) { NAMED } else { subjects.len() };
+        let heading = region_list(group);
+        for same in subjects.iter().take(most) {
+            write_title(same[0], &risk_label(same[0]), self.style.paint, &mut self.out);
+            // The path of a file already names its region.
+            let regions = region_list(same);
+            if regions != heading && same[0].subject != same[0].artifact {
+                let _ = writeln!(self.out, "      only in {}", one_line(&regions));
+            }
+        }
+        if subjects.len() > most {
+            let _ = writeln!(self.out, "    and {} more with the same change", subjects.len() - most);
+            self.is_shortened = true;
+        }
+    }
+
+    fn write_details(&mut self, group: &[&Difference]) {
+        let first = group[0];
+        let whole = change_text(first, self.style);
+        write_origin(self.report, first, &mut self.out);
+        if !is_routine(first) {
+            self.out.push_str(&whole);
+            return;
+        }
+
+        let (short, repeats) = without_repeats(first);
+        self.write_first_values(&change_text(&short, self.style));
+        if repeats > 0 {
+            let _ = writeln!(self.out, "      = further places with the same change: {repeats}");
+            self.is_shortened = true;
+        }
+        if group[1..].iter().any(|other| change_text(other, self.style) != whole) {
+            self.out.push_str("      = the values are shown for the first\n");
+            self.is_shortened = true;
+        }
+    }
+
+    /// Cuts the values of a long change, but none of its reasons and instructions.
+    fn write_first_values(&mut self, changes: &str) {
+        let mut values = 0;
+        for line in changes.lines() {
+            let is_value = !line.starts_with("      = ");
+            values += usize::from(is_value);
+            if !is_value || values <= MAX_ROUTINE_LINES {
+                let _ = writeln!(self.out, "{line}");
+            }
+        }
+        if values > MAX_ROUTINE_LINES {
+            let _ = writeln!(self.out, "      … lines not shown: {}", values - MAX_ROUTINE_LINES);
+            self.is_shortened = true;
+        }
+    }
+
+    fn write_recovery_times(&mut self) {
+        let all = &self.report.comparison.times;
+        let (first, rest) = all.split_at(all.len().min(MAX_TIME_ROWS));
+        let shown = Vec::from_iter(
+            first
+                .iter()
+                .chain(rest.iter().filter(|change| change.changes_verdict())),
+        );
+        write_times(&shown, all.len() - shown.len(), self.style.paint, &mut self.out);
+        self.is_shortened |= shown.len() < all.len();
+    }
+}

@@ -1,0 +1,63 @@
+//! The default text says each edit once, and hides nothing that needs a decision.
+
+use crate::support::Shell;
+
+fn many_services() -> Shell {
+    let services = ["a", "b", "c", "d", "e"]
+        .map(|name| format!("  {name}: {{image: 'example.com/app:1.0', port: 8080, replicas: {{min: 3, max: 9}}}}\n"));
+    let head = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+regions: {home: {role: primary, zones: [a, b, c]}}
+monitoring: {runbooks: 'https://runbooks.example.com'}
+redis: {cache: {memory: 256Mi, topology: cluster}}
+services:
+";
+    Shell::with_blueprint(&format!("{head}{}", services.concat())).render()
+}
+
+fn replace_all(shell: &Shell, old: &str, new: &str) {
+    shell.write("b.yaml", &shell.read("b.yaml").replace(old, new));
+}
+
+#[test]
+fn a_scale_up_is_as_short_as_its_comment() {
+    let shell = many_services();
+    replace_all(&shell, "min: 3", "min: 6");
+    let lines = |flags: &str| {
+        shell
+            .run(&format!("diff b.yaml --against out {flags}"))
+            .out
+            .lines()
+            .count()
+    };
+    let brief = shell
+        .run("diff b.yaml --against out")
+        .exits(1)
+        .prints("3 -> 6")
+        .prints("and 2 more with the same change")
+        .prints("--verbose");
+    let length = brief.out.lines().count();
+    assert!(
+        length <= lines("--format markdown") && 4 * length < lines("--verbose"),
+        "{}",
+        brief.out
+    );
+}
+
+#[test]
+fn risky_and_unrated_changes_and_all_instructions_stay() {
+    let shell = many_services();
+    replace_all(&shell, "port: 8080", "port: 9090");
+    replace_all(&shell, "memory: 256Mi", "memory: 512Mi, image: 'valkey/valkey:9.1.0'");
+    let brief = shell
+        .run("diff b.yaml --against out")
+        .prints("roll.sh")
+        .prints("not rated");
+    let verbose = shell.run("diff b.yaml --against out --verbose");
+
+    let is_needed = |line: &&str| ["outage", "not rated", "= how:"].iter().any(|word| line.contains(word));
+    for line in verbose.out.lines().filter(is_needed) {
+        assert!(brief.out.contains(line), "{line}\n{}", brief.out);
+    }
+}
