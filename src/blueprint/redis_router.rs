@@ -43,6 +43,13 @@ pub(crate) fn longest_vacancy(redis: &Redis) -> Duration {
     Duration::from_millis(redis.failover_bound().millis() + 2 * retry + LONGEST_SWITCH)
 }
 
+/// The first service that asks this Redis for one address.
+pub(crate) fn single_address_client<'a>(spec: &'a raw::Blueprint, redis: &str) -> Option<&'a str> {
+    let reference = ItemRef::Redis(redis).to_string();
+    let mut services = spec.services.iter();
+    services.find_map(|(name, service)| asks_for_address(service, &reference).then_some(name.as_str()))
+}
+
 fn asks_for_address(service: &raw::Service, reference: &str) -> bool {
     let mut needs = service.needs.iter();
     let takes_url = needs.any(|(target, need)| target.as_str() == reference && need.env.is_some());
@@ -70,14 +77,18 @@ impl Extensions {
             return enabled;
         }
 
-        let reference = ItemRef::Redis(name).to_string();
-        spec.services
-            .values()
-            .any(|service| asks_for_address(service, &reference))
+        single_address_client(spec, name).is_some()
     }
 }
 
 impl Blueprint {
+    /// Each Redis that has no single address only because `topology` is not set.
+    pub(crate) fn clusters_by_default(&self) -> impl Iterator<Item = &Redis> {
+        let topologies = &self.extensions().redis_topologies;
+        let all = self.redis.iter();
+        all.filter(|redis| redis.is_self_hosted() && topologies.is_unwritten(&redis.name))
+    }
+
     pub(crate) fn has_redis_router(&self, redis: &Redis) -> bool {
         self.extensions().has_redis_router(&self.spec, &redis.name)
     }

@@ -27,9 +27,10 @@ fn no_page_quotes_output_that_the_tests_would_skip() {
         let text = read(&page);
         let is_indented = text.contains(" ```console") || text.contains(" ```shell-session");
         assert!(!is_indented, "{page}: start the fence in the first column");
+        let has_trial = page.starts_with("docs/guides/") || page == "docs/tutorial.md";
         assert!(
-            page.starts_with("docs/guides/") || !text.contains("```shell-session"),
-            "{page}: only a guide has a trial that runs its `shell-session` blocks"
+            has_trial || !text.contains("```shell-session"),
+            "{page}: no trial runs its `shell-session` blocks"
         );
     }
 }

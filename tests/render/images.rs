@@ -15,7 +15,7 @@ postgres:
     storage: {size: 10Gi}
 redis: {cache: {memory: 256Mi}}
 ";
-const CURRENT: &str = "image: ghcr.io/cloudnative-pg/postgresql:16.16-standard-trixie";
+const CURRENT: &str = "image: ghcr.io/cloudnative-pg/postgresql:17.12-standard-trixie";
 
 fn manifests(shell: &Shell) -> String {
     shell
@@ -115,6 +115,6 @@ fn a_new_cluster_is_current_and_an_existing_cluster_keeps_its_image() {
     shell.edit("b.yaml", CURRENT, "");
     shell.run("check b.yaml --verbose").exits(0).prints(CURRENT);
     let shell = shell.render();
-    assert!(manifests(&shell).contains("postgresql:16.15-202608170814-standard-trixie@sha256:3df9103d"));
+    assert!(manifests(&shell).contains("postgresql:17.11-202608170816-standard-trixie@sha256:91e0de66"));
     assert!(!shell.exists("out/global/images"));
 }

@@ -9,6 +9,7 @@ use super::own::RegoRules;
 use super::since::InputHistory;
 use super::{changed, files, fix, overwrites, templates, wrong_input};
 use crate::blueprint::load::Decoded;
+use crate::blueprint::redis_router::single_address_client;
 use crate::blueprint::{Blueprint, load};
 use crate::cli::args::Check;
 use crate::cli::excluded::ExcludedNames;
@@ -159,15 +160,15 @@ fn check_blueprints(
 
 /// A note for each Redis that is a cluster only by default. `noted` has those of the earlier environments.
 ///
-/// It is no finding, because even an info would fail a blueprint that passes with `--fail-on info`.
+/// Nothing suggests a fault here, so it is no finding. RD013 reports a Redis whose client takes only one address.
 fn topology_notes(run: &BlueprintRun, noted: &mut HashSet<String>) -> Vec<String> {
     let Some(blueprint) = &run.loaded.blueprint else {
         return Vec::new();
     };
     let mut notes = Vec::new();
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted()) {
+    for redis in blueprint.clusters_by_default() {
         let name = &redis.name;
-        if blueprint.extensions().redis_topologies.is_unwritten(name) && noted.insert(name.clone()) {
+        if single_address_client(&blueprint.spec, name).is_none() && noted.insert(name.clone()) {
             let others = if redis.on_kubernetes() {
                 "`standalone` (one server) or `sentinel` (failover)"
             } else {

@@ -188,7 +188,8 @@ impl ProposedCluster {
             ));
         }
         cluster.notes.push(format!(
-            "Before you apply, create the Secret {} with `username: {}` and a `password` of letters and digits.",
+            "Before you apply, run the rendered secrets.sh, or create the Secret {} with `username: {}` and a \
+             `password` of letters and digits.",
             cluster.login_secret(),
             cluster.user.target()
         ));

@@ -1,5 +1,6 @@
 //! Rules for Redis.
 
+mod client_may_not_support_cluster;
 mod comment_behind_a_value;
 mod eviction_loses_kept_data;
 mod kept_data_is_not_persisted;
@@ -46,6 +47,7 @@ pub(crate) static RULES: &[&Rule] = &[
     &no_loss_promised_for_redis::RULE,
     &node_timeout_misses_its_purpose::RULE,
     &lost_shard_looks_healthy::RULE,
+    &client_may_not_support_cluster::RULE,
     &no_room_for_the_fork::RULE,
     &redis_is_open::RULE,
     &pubsub_cannot_be_restored::RULE,

@@ -88,6 +88,11 @@ fn the_starter_needs_one_command_and_no_value_is_printed_or_passed_as_an_argumen
 
     bash(&shell, command).exits(0).lacks("stored");
     bash(&shell, "SECRET_BACKUP_STORE_ACCESS_KEY=other out/secrets.sh --apply").exits(3);
+
+    set_value(&shell, "clusters/home/backup-store", "access-key", Some(""));
+    bash(&shell, "out/secrets.sh --apply")
+        .exits(1)
+        .prints("backup-store/access-key in home is empty");
 }
 
 #[test]

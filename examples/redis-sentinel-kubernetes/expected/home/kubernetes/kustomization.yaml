@@ -3,5 +3,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - '00-namespace.yaml'
+  - redis-pages-router.yaml
   - redis-pages.yaml
   - web.yaml

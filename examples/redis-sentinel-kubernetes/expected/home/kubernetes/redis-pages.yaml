@@ -33,8 +33,7 @@ spec:
       port: 26379
       targetPort: sentinel
 ---
-# Entry point for clients that accept only one address. Any sentinel returns the pod name of the primary. No Service points to the
-# primary, because only the sentinels know which node that is.
+# Entry point for Sentinel-aware clients that accept only one address. Any sentinel returns the pod name of the primary.
 apiVersion: v1
 kind: Service
 metadata:
@@ -106,6 +105,12 @@ data:
     }
     known() { login && ask --user operator "$@" | tr -d '\r'; }
 
+    # is_resolved: DNS may give the routers the previous address of this pod for 30 s. If the next pod stopped in that time, they
+    # would lose the majority of the sentinels.
+    is_resolved() {
+      known info server | awk -F: '$1 == "uptime_in_seconds" && $2 >= 35 { old = 1 } END { exit !old }'
+    }
+
     # can_take_over INFO: the disruption budget counts a ready pod as a replacement for the primary (F-RD-23).
     can_take_over() {
       # A replica that has just lost its primary stays ready, or a drain could evict it in the middle of the failover. Redis reports
@@ -143,7 +148,7 @@ data:
         exit 0
         ;;
       esac
-      if can_take_over "$info"; then
+      if can_take_over "$info" && is_resolved; then
         rm -f /run/redis/unready
         exit 0
       fi
@@ -204,10 +209,14 @@ data:
     synced)
       watches || exit 1
       # A sentinel reaches a restarted pod only when DNS has its new address. Until then, the primary could not hand over.
+      # Without the count, a failed query or an empty answer would pass.
       for peers in replicas sentinels; do
-        at=26379 known sentinel "$peers" pages |
-          awk 'previous == "last-ok-ping-reply" && $0 > 3000 { exit 1 } { previous = $0 }' || exit 1
+        at=26379 known sentinel "$peers" pages | awk '
+          previous == "last-ok-ping-reply" { if ($0 > 3000) unreachable++; else reached++ }
+          { previous = $0 }
+          END { exit (unreachable || !reached) }' || exit 1
       done
+      is_resolved || exit 1
       known info replication | awk -F: '
         $1 == "role" { role = $2 } $1 == "master_link_status" { link = $2 }
         END { exit !(role == "master" || link == "up") }' && exit 0
@@ -514,6 +523,10 @@ data:
       [ $((tries % 10)) -ne 0 ] || on "$owner" client pause 5000 write >/dev/null 2>&1 || true
       sleep 0.1
     done
+    # The routers must close their connections first. A demotion answers blocked and paused clients with an error, which ends a
+    # Celery worker. The sentinels tell each other at once, and the routers follow within a second.
+    on "$owner" client pause $((2000 + 5000)) write >/dev/null 2>&1 || true
+    sleep 3
     on "$owner" replicaof "$(field "$target" 2)" "$(field "$target" 3)" >/dev/null
     on "$owner" client kill type normal skipme yes >/dev/null || true
 
@@ -1253,6 +1266,10 @@ data:
       [ $((tries % 10)) -ne 0 ] || on "$owner" client pause 5000 write >/dev/null 2>&1 || true
       sleep 0.1
     done
+    # The routers must close their connections first. A demotion answers blocked and paused clients with an error, which ends a
+    # Celery worker. The sentinels tell each other at once, and the routers follow within a second.
+    on "$owner" client pause $((2000 + 5000)) write >/dev/null 2>&1 || true
+    sleep 3
     on "$owner" replicaof "$(field "$target" 2)" "$(field "$target" 3)" >/dev/null
     on "$owner" client kill type normal skipme yes >/dev/null || true
 
@@ -1266,6 +1283,39 @@ data:
     }
     until_true "not every node follows $target" followed
     say "$target is the primary, as declared"
+  users.sh: |
+    #!/bin/sh
+    # Gives the users `app` and `default` in this pod the rights and passwords of the mounted users file. load-users.sh calls it.
+    #
+    #   users.sh RULES   exits with 3 unless both this script and the mounted file have these rules
+    #
+    # ACL LOAD would close connections, and would remove the old password in the middle of a rotation. ACL SETUSER does neither.
+    set -eu
+    app_rules='~* &* +@all -@admin -@dangerous +client|list +info +role'
+
+    refuse() {
+      echo "$*" >&2
+      exit 3
+    }
+
+    # load PORT FILE: the commands go through standard input, because they contain the hashes of passwords.
+    load() {
+      accepted=$(sed -n -E 's/^user (app|default) on /ACL SETUSER \1 on /p' "$2" |
+        REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password) timeout 10 redis-cli -p "$1" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key |
+        grep -c '^OK' || true)
+      if [ "$accepted" != 2 ]; then
+        echo "the server on port $1 has accepted $accepted of the 2 users from $2" >&2
+        exit 1
+      fi
+    }
+
+    [ "${1:-}" = "$app_rules" ] || refuse 'the applied manifests have other rules: render the current blueprint, and apply it'
+    for user in app default; do
+      mounted=$(sed -n -E "s/^user $user on( #[0-9a-f]+)+ //p" /run/secrets/redis/users.acl)
+      [ "$mounted" = "$app_rules" ] || refuse "the users file in the Secret has other rules for $user: update it as README.md describes"
+    done
+    load 6379 /run/secrets/redis/users.acl
+    load 26379 /run/secrets/redis/sentinel.acl
 ---
 # Allow only the services that need Redis, the other nodes, the jobs below and Prometheus. DNS is allowed namespace-wide.
 apiVersion: networking.k8s.io/v1
@@ -1321,6 +1371,18 @@ spec:
               app.kubernetes.io/component: job
               app.kubernetes.io/instance: redis-pages
               app.kubernetes.io/name: redis
+              app.kubernetes.io/part-of: cache
+      ports:
+        - protocol: TCP
+          port: 6379
+        - protocol: TCP
+          port: 26379
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/component: router
+              app.kubernetes.io/instance: redis-pages
+              app.kubernetes.io/name: haproxy
               app.kubernetes.io/part-of: cache
       ports:
         - protocol: TCP
@@ -3507,7 +3569,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-pages-bootstrap-c89e7c57f5
+  name: redis-pages-bootstrap-aa535b0111
   namespace: cache
   labels:
     app.kubernetes.io/component: job

@@ -26,7 +26,9 @@ metadata:
     hagen.dev/region: home
 data:
   PAGES_CA_FILE: /etc/hagen/tls/pages/ca.crt
+  PAGES_HOST: redis-pages-router
   PAGES_MODE: sentinel
+  PAGES_PORT: '6379'
   PAGES_SENTINELS: 'redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local:26379,redis-pages-1-0.redis-pages-nodes.cache.svc.cluster.local:26379,redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local:26379'
   PAGES_SENTINEL_MASTER: pages
   PAGES_TIMEOUT_MS: '200'
@@ -67,7 +69,7 @@ spec:
         app.kubernetes.io/part-of: cache
         hagen.dev/region: home
       annotations:
-        hagen.dev/config-checksum: c4c5fe0b7f89ccfb250766b2ea9722a2
+        hagen.dev/config-checksum: '0c837732dd6790370085fdda69cd6482'
     spec:
       serviceAccountName: web
       automountServiceAccountToken: false
@@ -133,6 +135,8 @@ spec:
                 secretKeyRef:
                   name: redis-pages
                   key: app-password
+            - name: REDIS_URL
+              value: rediss://app:$(PAGES_PASSWORD)@redis-pages-router:6379
           startupProbe:
             tcpSocket:
               port: http
@@ -266,6 +270,12 @@ spec:
               app.kubernetes.io/component: cache
               app.kubernetes.io/instance: redis-pages
               app.kubernetes.io/name: redis
+              app.kubernetes.io/part-of: cache
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/component: router
+              app.kubernetes.io/instance: redis-pages
+              app.kubernetes.io/name: haproxy
               app.kubernetes.io/part-of: cache
       ports:
         - protocol: TCP

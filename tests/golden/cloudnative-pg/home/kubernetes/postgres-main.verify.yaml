@@ -79,7 +79,7 @@ data:
       serviceAccountName: postgres-main
       smartShutdownTimeout: 5
       stopDelay: 30
-      imageName: ghcr.io/cloudnative-pg/postgresql:16.15-202608170814-standard-trixie@sha256:3df9103d7f89c8abc2870463d4d446944c81b5f1f4b707c590895dc003ecbb65
+      imageName: ghcr.io/cloudnative-pg/postgresql:17.12-standard-trixie
       storage:
         size: '20Gi'
       resources: {requests: {cpu: '500m', memory: '1Gi'}, limits: {memory: '1Gi'}}
@@ -142,7 +142,7 @@ data:
         command -v "$program" >/dev/null || fail "the image of the cluster lacks $program"
     done
     at_least 1.1.0 OpenSSL 'older versions cannot check the name of the API server' openssl version
-    at_least 16 pg_dump 'it refuses a newer server' pg_dump --version
+    at_least 17 pg_dump 'it refuses a newer server' pg_dump --version
 
     # api METHOD PATH [TYPE BODY]: calls the Kubernetes API, and sets `code` and `answer`. The image has neither kubectl nor curl.
     # The API may be away for a while during a restore of hours, so this retries.
@@ -332,7 +332,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: test-restore
-              image: ghcr.io/cloudnative-pg/postgresql:16.15-202608170814-standard-trixie@sha256:3df9103d7f89c8abc2870463d4d446944c81b5f1f4b707c590895dc003ecbb65
+              image: ghcr.io/cloudnative-pg/postgresql:17.12-standard-trixie
               command: [bash, /etc/job/verify.sh]
               env:
                 - name: POD_NAME

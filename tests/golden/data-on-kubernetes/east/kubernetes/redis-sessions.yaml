@@ -1051,6 +1051,38 @@ data:
     if [ "$left" -gt 0 ]; then fail "$left shards are not as declared"; fi
     if [ "$plan" = yes ]; then exit 0; fi
     say "all primaries are as declared"
+  users.sh: |
+    #!/bin/sh
+    # Gives the users `app` and `default` in this pod the rights and passwords of the mounted users file. load-users.sh calls it.
+    #
+    #   users.sh RULES   exits with 3 unless both this script and the mounted file have these rules
+    #
+    # ACL LOAD would close connections, and would remove the old password in the middle of a rotation. ACL SETUSER does neither.
+    set -eu
+    app_rules='~* &* +@all -@admin -@dangerous +client|list +info'
+
+    refuse() {
+      echo "$*" >&2
+      exit 3
+    }
+
+    # load PORT FILE: the commands go through standard input, because they contain the hashes of passwords.
+    load() {
+      accepted=$(sed -n -E 's/^user (app|default) on /ACL SETUSER \1 on /p' "$2" |
+        REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password) timeout 10 redis-cli -p "$1" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key |
+        grep -c '^OK' || true)
+      if [ "$accepted" != 2 ]; then
+        echo "the server on port $1 has accepted $accepted of the 2 users from $2" >&2
+        exit 1
+      fi
+    }
+
+    [ "${1:-}" = "$app_rules" ] || refuse 'the applied manifests have other rules: render the current blueprint, and apply it'
+    for user in app default; do
+      mounted=$(sed -n -E "s/^user $user on( #[0-9a-f]+)+ //p" /run/secrets/redis/users.acl)
+      [ "$mounted" = "$app_rules" ] || refuse "the users file in the Secret has other rules for $user: update it as README.md describes"
+    done
+    load 6379 /run/secrets/redis/users.acl
   restore.sh: |
     #!/bin/sh
     # Restores the snapshot of one shard of the Redis Cluster sessions in east into its primary, and waits until the replicas have copied it.
@@ -4339,7 +4371,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-sessions-bootstrap-50bd40bf73
+  name: redis-sessions-bootstrap-c183b8fb7a
   namespace: store
   labels:
     app.kubernetes.io/component: job

@@ -44,6 +44,7 @@ case $#:${1:-} in
 *) misused 'expected one directory' ;;
 esac
 directory=$1
+app_rules='~* &* +@all -@admin -@dangerous +client|list +info +role'
 if [ "$dry_run" = yes ]; then
   for file in app-password replica-password operator-password monitor-password sentinel-password; do
     [ -s "$directory/$file" ] || echo "would make a password in $directory/$file"
@@ -62,12 +63,17 @@ password() {
   fi
 }
 
+# macOS has only shasum.
+sha256() {
+  if command -v sha256sum >/dev/null; then sha256sum; else shasum -a 256; fi
+}
+
 # user NAME FILE RULES…: one line of the ACL; it holds a hash, not the password.
 user() {
   name=$1
-  hash=$(tr -d '\n' <"$2" | sha256sum | cut -d ' ' -f 1)
+  hash=$(tr -d '\n' <"$2" | sha256)
   shift 2
-  echo "user $name on #$hash $*"
+  echo "user $name on #${hash%% *} $*"
 }
 
 # quoted FILE: quotes the content for Redis, so that it may contain spaces, quotes and backslashes.
@@ -80,9 +86,9 @@ password monitor-password
 password sentinel-password
 
 {
-  # Disable logins without a user name.
-  echo 'user default off'
-  user app app-password '~* &* +@all -@admin -@dangerous +info +role'
+  # A client that sends only a password logs in as `default`, which has the password and the rights of `app`.
+  user default app-password "$app_rules"
+  user app app-password '~* &* +@all -@admin -@dangerous +client|list +info +role'
   user replica replica-password '+psync +replconf +ping'
   user operator operator-password '~* &* +@all -flushall -flushdb -debug'
   user monitor monitor-password '+ping +info +config|get +slowlog|get +slowlog|len +latency|latest +latency|histogram +cluster|info +cluster|nodes +cluster|slots +client|setname +dbsize'
@@ -94,7 +100,7 @@ mv users.acl.new users.acl
 } >secrets.conf.new
 mv secrets.conf.new secrets.conf
 {
-  echo 'user default off'
+  user default app-password '&* +ping +info +role +subscribe +psubscribe +client|setname +sentinel|get-master-addr-by-name +sentinel|master +sentinel|masters +sentinel|replicas +sentinel|slaves +sentinel|sentinels'
   user app app-password '&* +ping +info +role +subscribe +psubscribe +client|setname +sentinel|get-master-addr-by-name +sentinel|master +sentinel|masters +sentinel|replicas +sentinel|slaves +sentinel|sentinels'
   user replica replica-password '+ping +sentinel|master'
   user operator operator-password '&* +@all'

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Creates the secret files of the Redis Cluster sessions, with random passwords that hagen never sees. Run it once, on a trusted host.
+# Creates the secret files of Redis sessions, with random passwords that hagen never sees. Run it once, on a trusted host.
 #
 #   secrets.sh DIRECTORY
 #   --dry-run   says which files it would write, and changes nothing
@@ -44,6 +44,7 @@ case $#:${1:-} in
 *) misused 'expected one directory' ;;
 esac
 directory=$1
+app_rules='~* &* +@all -@admin -@dangerous +client|list +info'
 if [ "$dry_run" = yes ]; then
   for file in app-password replica-password operator-password monitor-password; do
     [ -s "$directory/$file" ] || echo "would make a password in $directory/$file"
@@ -62,12 +63,17 @@ password() {
   fi
 }
 
+# macOS has only shasum.
+sha256() {
+  if command -v sha256sum >/dev/null; then sha256sum; else shasum -a 256; fi
+}
+
 # user NAME FILE RULES…: one line of the ACL; it holds a hash, not the password.
 user() {
   name=$1
-  hash=$(tr -d '\n' <"$2" | sha256sum | cut -d ' ' -f 1)
+  hash=$(tr -d '\n' <"$2" | sha256)
   shift 2
-  echo "user $name on #$hash $*"
+  echo "user $name on #${hash%% *} $*"
 }
 
 # quoted FILE: quotes the content for Redis, so that it may contain spaces, quotes and backslashes.
@@ -79,9 +85,9 @@ password operator-password
 password monitor-password
 
 {
-  # Disable logins without a user name.
-  echo 'user default off'
-  user app app-password '~* &* +@all -@admin -@dangerous +info'
+  # A client that sends only a password logs in as `default`, which has the password and the rights of `app`.
+  user default app-password "$app_rules"
+  user app app-password '~* &* +@all -@admin -@dangerous +client|list +info'
   user replica replica-password '+psync +replconf +ping'
   user operator operator-password '~* &* +@all -flushall -flushdb -debug'
   user monitor monitor-password '+ping +info +config|get +slowlog|get +slowlog|len +latency|latest +latency|histogram +cluster|info +cluster|nodes +cluster|slots +client|setname +dbsize'

@@ -1,0 +1,94 @@
+#!/bin/sh
+# Creates the secret files of Redis jobs, with random passwords that hagen never sees. Run it once, on a trusted host.
+#
+#   secrets.sh DIRECTORY
+#   --dry-run   says which files it would write, and changes nothing
+#
+# Existing passwords are kept, and users.acl is regenerated from them. To change a password, delete its file and run this again.
+set -eu
+umask 077
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+case $#:${1:-} in
+1:-*) misused "unknown argument $1" ;;
+1:?*) ;;
+*) misused 'expected one directory' ;;
+esac
+directory=$1
+app_rules='~* &* +@all -@admin -@dangerous +client|list +info'
+if [ "$dry_run" = yes ]; then
+  for file in app-password operator-password monitor-password; do
+    [ -s "$directory/$file" ] || echo "would make a password in $directory/$file"
+  done
+fi
+would "write users.acl and the other files that come from the passwords, in $directory"
+mkdir -p "$directory"
+cd "$directory"
+
+# password FILE: creates a password if the file has none.
+password() {
+  if [ ! -s "$1" ]; then
+    head -c 32 /dev/urandom | od -An -v -tx1 | tr -d ' \n' >"$1.new"
+    mv "$1.new" "$1"
+    echo "made $1"
+  fi
+}
+
+# macOS has only shasum.
+sha256() {
+  if command -v sha256sum >/dev/null; then sha256sum; else shasum -a 256; fi
+}
+
+# user NAME FILE RULES…: one line of the ACL; it holds a hash, not the password.
+user() {
+  name=$1
+  hash=$(tr -d '\n' <"$2" | sha256)
+  shift 2
+  echo "user $name on #${hash%% *} $*"
+}
+
+# quoted FILE: quotes the content for Redis, so that it may contain spaces, quotes and backslashes.
+quoted() { printf '"%s"' "$(tr -d '\n' <"$1" | sed 's/[\\"]/\\&/g')"; }
+
+password app-password
+password operator-password
+password monitor-password
+
+{
+  # A client that sends only a password logs in as `default`, which has the password and the rights of `app`.
+  user default app-password "$app_rules"
+  user app app-password '~* &* +@all -@admin -@dangerous +client|list +info'
+  user operator operator-password '~* &* +@all -flushall -flushdb -debug'
+  user monitor monitor-password '+ping +info +config|get +slowlog|get +slowlog|len +latency|latest +latency|histogram +cluster|info +cluster|nodes +cluster|slots +client|setname +dbsize'
+} >users.acl.new
+mv users.acl.new users.acl
+echo "wrote users.acl in $directory"
