@@ -1,8 +1,10 @@
 //! One note for each script that the advice names, because a long report would bury the command.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::finishing::{OVERWRITE_SETTINGS, host_script};
+use super::moves::is_refused_move;
 use super::{Change, ChangeKind, Difference, Risk, standby_limits};
 use crate::blueprint::{Blueprint, Postgres, Redis, Region};
 use crate::document::Path;
@@ -106,6 +108,13 @@ impl<'a> FinishingScript<'a> {
             return None;
         }
 
+        if let Some(refused) = nearby.clone().find(|difference| is_refused_move(difference)) {
+            return Some(format!(
+                "do not deploy before you have followed the advice for {} in {}",
+                refused.subject, self.region
+            ));
+        }
+
         let command = format!("`{}{}`", self.command, String::from_iter(options));
         let step = match self.place {
             ScriptPlace::Kubernetes => format!("after the apply, run {command}"),
@@ -124,18 +133,22 @@ impl<'a> FinishingScript<'a> {
 
     /// What to do first, if the datastore has a change that this script does not make safe.
     fn precaution<'d>(&self, differences: impl Iterator<Item = &'d Difference>) -> Option<String> {
-        let mut review = None;
+        let mut dangers = Vec::new();
         for Difference { subject, changes, .. } in differences {
-            for change in changes.iter().filter(|change| self.leaves_danger(change)) {
-                if change.graded.is_rated() {
-                    return Some(format!(
-                        "do not deploy before you have followed the advice for {subject}, which no script does for you"
-                    ));
-                }
-                review = Some(format!("first review the unrated changes of {}", self.datastore));
-            }
+            let unsolved = changes.iter().filter(|change| self.leaves_danger(change));
+            dangers.extend(unsolved.map(|change| (subject, &change.graded)));
         }
-        review
+
+        let (subject, worst) = dangers
+            .into_iter()
+            .min_by_key(|(_, rating)| Reverse((rating.is_rated(), rating.risk)))?;
+        Some(if !worst.is_rated() {
+            format!("first review the unrated changes of {}", self.datastore)
+        } else if worst.how.is_some() {
+            format!("do not deploy before you have followed the advice for {subject}, which no script does for you")
+        } else {
+            format!("do not deploy unless you accept the risk of {subject}")
+        })
     }
 
     /// Whether a change is dangerous or unrated, and this script is not its remedy.

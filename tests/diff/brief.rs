@@ -61,3 +61,26 @@ fn risky_and_unrated_changes_and_all_instructions_stay() {
         assert!(brief.out.contains(line), "{line}\n{}", brief.out);
     }
 }
+
+#[test]
+fn the_nodes_of_a_datastore_share_one_entry() {
+    let shell = many_services();
+    replace_all(&shell, "memory: 256Mi", "memory: 512Mi");
+    let brief = shell
+        .run("diff b.yaml --against out")
+        .prints("StatefulSet shop/redis-cache-5");
+    for value in [".maxmemory:", ".requests.storage:"] {
+        assert_eq!(brief.out.matches(value).count(), 1, "{}", brief.out);
+    }
+}
+
+#[test]
+fn a_refused_edit_has_no_steps_to_finish_it() {
+    let shell = many_services();
+    replace_all(&shell, "topology: cluster", "topology: sentinel");
+    shell
+        .run("diff b.yaml --against out")
+        .prints("do not apply this output")
+        .prints("the advice for Placement of redis.cache")
+        .lacks("after the apply, run");
+}

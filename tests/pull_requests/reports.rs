@@ -168,7 +168,7 @@ fn a_credential_in_an_edited_file_is_in_no_log_and_no_comment() {
     for command in [
         RENDER,
         &format!("{RENDER} --check --diff"),
-        "diff ha/blueprint.yaml --against ha/out",
+        "diff ha/blueprint.yaml --against ha/out --verbose",
     ] {
         shell.run(command).prints("-mine").prints("(secret ").lacks("c4nary");
     }

@@ -26,6 +26,18 @@ use site::PlannedRedis;
 pub(crate) const LAYOUT_BEGIN: &str = "# begin layout";
 const LAYOUT_END: &str = "# end layout";
 
+const SUBJECT: &str = "Placement of redis.";
+const REFUSAL: &str = "do not apply this output";
+
+/// Whether a difference is a move that `render` refuses. The released type has no field that could say so.
+pub(crate) fn is_refused_move(difference: &Difference) -> bool {
+    let mut advice = difference
+        .changes
+        .iter()
+        .filter_map(|change| change.graded.how.as_deref());
+    difference.subject.starts_with(SUBJECT) && advice.any(|how| how.starts_with(REFUSAL))
+}
+
 /// The moves of all Redis datastores of a blueprint.
 pub(crate) struct RedisMoves<'a> {
     blueprint: &'a Blueprint,
@@ -201,7 +213,7 @@ pub(super) fn compare_nodes(
     }
 
     let all = RedisMoves { blueprint, sites };
-    let rating = RiskRating::new(Risk::DataLoss, all.harm()).by(format!("do not apply this output; {}", all.advice()));
+    let rating = RiskRating::new(Risk::DataLoss, all.harm()).by(format!("{REFUSAL}; {}", all.advice()));
     for site in all.sites {
         let changes = site.moves.into_iter().map(|moved| Change {
             at: format!("nodes[{}]", moved.name),
@@ -244,7 +256,7 @@ fn placement_difference(planned: &PlannedRedis<'_>, changes: Vec<Change>) -> Dif
     Difference {
         region: Some(planned.region.name.clone()),
         artifact: planned.path.clone(),
-        subject: format!("Placement of redis.{}", planned.redis.name),
+        subject: format!("{SUBJECT}{}", planned.redis.name),
         what: ChangeKind::Changed,
         changes,
         origin: Some(path!["redis", &planned.redis.name]),

@@ -3,32 +3,47 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use super::edits::without_repeats;
+use super::edits::{is_digest, without_repeats};
 use super::groups::{ChangeLayer, GroupingKey, MAX_ROUTINE_LINES, MAX_TIME_ROWS, NAMED, list_subjects, region_list};
 use super::human::{
     ChangeStyle, Paint, is_only_adopted, write_adopted, write_changes, write_heading, write_instructions, write_origin,
     write_times, write_title,
 };
 use super::{DiffReport, difference_marker, group_by_key, risk_label};
-use crate::diff::moves::LAYOUT_BEGIN;
+use crate::diff::moves::{LAYOUT_BEGIN, is_refused_move};
 use crate::diff::{Difference, Risk};
 use crate::report::place::one_line;
+
+/// A report with more lines than this shows only [`FEW_VALUES`] lines of values for each routine change.
+const SCREEN_LINES: usize = 50;
+const FEW_VALUES: usize = 3;
 
 struct BriefText<'a> {
     report: &'a DiffReport<'a>,
     style: ChangeStyle,
+    /// Whether the report would otherwise have more than [`SCREEN_LINES`] lines.
+    is_long: bool,
     out: String,
     /// Whether `--verbose` would show more.
     is_shortened: bool,
 }
 
 pub(crate) fn brief_text(report: &DiffReport<'_>, color: bool) -> String {
+    let text = format_report(report, color, false);
+    if text.lines().count() <= SCREEN_LINES {
+        return text;
+    }
+    format_report(report, color, true)
+}
+
+fn format_report(report: &DiffReport<'_>, color: bool, is_long: bool) -> String {
     let mut text = BriefText {
         report,
         style: ChangeStyle {
             paint: Paint(color),
             ..ChangeStyle::PLAIN
         },
+        is_long,
         out: String::new(),
         is_shortened: false,
     };
@@ -60,15 +75,32 @@ fn change_text(difference: &Difference, style: ChangeStyle) -> String {
     text
 }
 
+/// The lines of a difference, apart from digests.
+fn essential_text(difference: &Difference) -> String {
+    let mut essential = difference.clone();
+    essential.changes.retain(|change| !is_digest(change));
+    change_text(&essential, ChangeStyle::PLAIN)
+}
+
+/// Whether a difference belongs to the datastore of a refused move, so that its own advice must not be followed.
+fn follows_from(difference: &Difference, refused: &Difference) -> bool {
+    let origins = difference.origin.as_ref().zip(refused.origin.as_ref());
+    let is_same_datastore =
+        difference.artifact == refused.artifact || origins.is_some_and(|(own, datastore)| own.starts_with(datastore));
+    is_same_datastore && difference.region == refused.region && !is_refused_move(difference)
+}
+
 impl BriefText<'_> {
     fn write_differences(&mut self) {
         let style = self.style;
         let all = self.report.comparison.differences.iter();
         let (adopted, all): (Vec<_>, Vec<_>) = all.partition(|difference| is_only_adopted(difference));
         let nearest = ChangeLayer::nearest(&all);
-        // A risky or unrated difference shares its lines only with differences that have exactly the same lines.
+        let refusals = Vec::from_iter(all.iter().copied().filter(|difference| is_refused_move(difference)));
+        let is_moot = |difference: &&Difference| refusals.iter().any(|refused| follows_from(difference, refused));
+        // A risky or unrated difference shares its lines only with differences that have the same lines.
         let groups = group_by_key(&all, |difference| {
-            let exact = (!is_routine(difference)).then(|| change_text(difference, style));
+            let exact = (!is_routine(difference)).then(|| essential_text(difference));
             (GroupingKey::new(difference, nearest), exact)
         });
         let (following, groups): (Vec<_>, Vec<_>) = groups
@@ -85,6 +117,9 @@ impl BriefText<'_> {
             for group in groups {
                 if is_only_adopted(group[0]) {
                     write_adopted(group.len(), style.paint, &mut self.out);
+                } else if self.is_long && group.iter().all(is_moot) {
+                    self.write_titles(group);
+                    self.is_shortened = true;
                 } else {
                     self.write_titles(group);
                     self.write_details(group);
@@ -149,10 +184,9 @@ impl BriefText<'_> {
 
     fn write_details(&mut self, group: &[&Difference]) {
         let first = group[0];
-        let whole = change_text(first, self.style);
         write_origin(self.report, first, &mut self.out);
         if !is_routine(first) {
-            self.out.push_str(&whole);
+            write_changes(first, self.style, &mut self.out);
             return;
         }
 
@@ -162,7 +196,8 @@ impl BriefText<'_> {
             let _ = writeln!(self.out, "      = further places with the same change: {repeats}");
             self.is_shortened = true;
         }
-        if group[1..].iter().any(|other| change_text(other, self.style) != whole) {
+        let essential = essential_text(first);
+        if group[1..].iter().any(|other| essential_text(other) != essential) {
             self.out.push_str("      = the values are shown for the first\n");
             self.is_shortened = true;
         }
@@ -170,18 +205,26 @@ impl BriefText<'_> {
 
     /// Cuts the values of a long change, but none of its reasons and instructions.
     fn write_first_values(&mut self, changes: &str) {
-        let mut values = 0;
+        let is_reason = |line: &str| line.starts_with("      = ");
+        let values = changes.lines().filter(|line| !is_reason(line)).count();
+        let most = if self.is_long { FEW_VALUES } else { MAX_ROUTINE_LINES };
+        if values <= most {
+            self.out.push_str(changes);
+            return;
+        }
+
+        let mut shown = 0;
         for line in changes.lines() {
-            let is_value = !line.starts_with("      = ");
-            values += usize::from(is_value);
-            if !is_value || values <= MAX_ROUTINE_LINES {
+            // The unchanged lines around an edit would use up the room.
+            let is_context = line.starts_with("         ") || line.starts_with("        @@");
+            let is_shown_value = !is_reason(line) && !is_context && shown < most;
+            shown += usize::from(is_shown_value);
+            if is_shown_value || is_reason(line) {
                 let _ = writeln!(self.out, "{line}");
             }
         }
-        if values > MAX_ROUTINE_LINES {
-            let _ = writeln!(self.out, "      … lines not shown: {}", values - MAX_ROUTINE_LINES);
-            self.is_shortened = true;
-        }
+        let _ = writeln!(self.out, "      … lines not shown: {}", values - shown);
+        self.is_shortened = true;
     }
 
     fn write_recovery_times(&mut self) {

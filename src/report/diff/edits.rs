@@ -62,6 +62,17 @@ fn value_text(value: Option<&Value>) -> String {
         .unwrap_or_default()
 }
 
+/// Whether the value is one of hagen's digests, which differ for each node of a datastore.
+pub(super) fn is_digest(change: &Change) -> bool {
+    [
+        "hagen.dev/config-digest",
+        "hagen.dev/configuration",
+        "hagen.dev/rendered-digest",
+    ]
+    .iter()
+    .any(|annotation| change.at.contains(annotation))
+}
+
 fn change_edits(change: &Change, region: Option<&str>) -> BTreeSet<ValueEdit> {
     let name = change
         .at
@@ -70,7 +81,7 @@ fn change_edits(change: &Change, region: Option<&str>) -> BTreeSet<ValueEdit> {
         .next()
         .unwrap_or_default();
     // A checksum only follows another change, and the content of a whole object is not shown.
-    if change.at.contains("checksum") || change.at.is_empty() {
+    if change.at.contains("checksum") || is_digest(change) || change.at.is_empty() {
         return BTreeSet::from([ValueEdit::new(name, "", "")]);
     }
     text_edits(
