@@ -148,7 +148,12 @@ fn sentinels_may_promote_any_replica_but_need_a_majority() {
         .run("assess b.yaml o.yaml --lose zone=a --lose zone=b")
         .exits(1)
         .prints("it needs redis.pages");
-    // An earlier failover may have moved the primary there.
+    shell
+        .run("assess b.yaml o.yaml --lose zone=b --lose zone=c")
+        .prints("the routers need a majority of the sentinels");
+
+    // Without a router, the primary serves if an earlier failover has not moved it into a lost zone.
+    shell.edit("b.yaml", ", env: REDIS_URL", "");
     shell
         .run("assess b.yaml o.yaml --lose zone=b --lose zone=c")
         .exits(1)

@@ -112,7 +112,8 @@ fn a_lost_zone_needs_a_backup_unless_the_server_is_a_cache() {
     shell
         .run("assess b.yaml o.yaml")
         .exits(1)
-        .prints("the only server and its volume are in the lost zone");
+        .prints("the only server and its volume are in the lost zone")
+        .prints("→ `redis.jobs.topology`");
 }
 
 #[test]
@@ -127,7 +128,7 @@ fn the_resolved_blueprint_loads_again() {
 fn check_says_what_the_default_topology_demands() {
     let check = |topology: &str| {
         let overlay = format!("redis: {{pages: {{topology: {topology}}}}}");
-        Shell::with_overlay(BASE, &overlay)
+        Shell::with_overlay(&BASE.replace(", env: CACHE_URL", ""), &overlay)
             .run("check b.yaml o.yaml --fail-on info --level RD006=off")
             .exits(0)
     };

@@ -99,9 +99,14 @@ fn new_volume_time(store: &SystemPart<'_, Redis>, region: &Region, hit: Hit<'_>)
     let needs = backup.and_then(|backup| restores::replacement_needs(store, region, hit, &backup.to));
     let restore = needs.map(|needs| store.constant_term(constant::REDIS_RESTORE).requiring(needs));
     let work = restore.map(|restore| replacement.then(start_time(store)).then(restore));
-    let repair = store
+    let mut repair = store
         .repair_step("the only server and its volume are in the lost zone", SOURCE)
         .with_input(&store.field_path("topology"), "standalone");
+    // The advice points at the first input.
+    repair.inputs.rotate_right(1);
+    repair.outside_fix = Some(
+        "for a failover, use a Redis with `topology: sentinel`; for a restore, keep a `backup` outside the zone".into(),
+    );
     response_time(store).then(decision::restore_or_repair(store, work, repair))
 }
 

@@ -55,7 +55,7 @@ fn check_command(place: Place, written: &str) -> Option<Diagnostic> {
         let fix = match nearest(&written.to_ascii_lowercase(), withheld_commands()) {
             Some(near) => format!("did you mean `{near}`?"),
             None => format!(
-                "remove it, or use one of: {}",
+                "remove it; services already have every ordinary command, and can also get: {}",
                 Vec::from_iter(withheld_commands()).join(", ")
             ),
         };

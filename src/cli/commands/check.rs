@@ -139,12 +139,14 @@ fn check_blueprints(
     }
     let mut note = mark_known_findings(args, &inputs, &mut runs, flags, &checker, output)?;
     let mut noted = HashSet::new();
+    // A script may parse both streams together, and most blueprints with Redis have never had a note.
+    let prints_json = args.formats.contains(&(CheckFormat::Json, None));
     let checked = |run: BlueprintRun| CheckedInput {
         fails: run.fails(flags),
         notes: note
             .take()
             .into_iter()
-            .chain(topology_notes(&run, &mut noted))
+            .chain(topology_notes(&run, &mut noted).into_iter().filter(|_| !prints_json))
             .collect(),
         fail_on: files::fail_on(
             flags.fail_on,

@@ -141,7 +141,7 @@ impl<'a> ExportsReadme<'a> {
             secrets: secrets.into_iter().map(secret).collect(),
             kubernetes: exports::in_pods(blueprint),
             region: &blueprint.primary().name,
-            version: exports::dump_version(&all),
+            version: exports::dump_version(all),
             gateway: script::pushgateway_address(blueprint).is_some(),
             roles: all.iter().any(|export| export.role_destination(blueprint).is_some()),
             dumps: dumped().next().is_some(),

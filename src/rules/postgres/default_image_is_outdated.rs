@@ -11,7 +11,7 @@
 //! # Example
 //! ```yaml
 //! postgres:
-//!   main: {manager: cloudnative-pg, version: 16, storage: {size: 20Gi}}
+//!   reports: {manager: cloudnative-pg, version: 16, storage: {size: 20Gi}}
 //! ```
 //!
 //! # Fix

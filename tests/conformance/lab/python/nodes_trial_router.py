@@ -1,5 +1,5 @@
 """A running Redis under Sentinel gets a router and new rights. A client with only an address and a password then writes through
-a restart of all nodes and a change of its password.
+a restart of all nodes, a change of its password, added and removed nodes, and the loss of the primary's zone.
 
 If HAGEN_FORMER names the binary of 0.5.0, that release creates Redis and its users file.
 """
@@ -8,10 +8,12 @@ import os
 import secrets
 import time
 
-from derived import Scenario
-from nodes_api import run
+from derived import Scenario, Stall
+from nodes_api import boot, cut_power, run
+from nodes_faults import REDIS_LAG, forget_unreplicated
 from nodes_redis import SCRIPTS, edit, roll
 from nodes_system import PATIENCE, Writer, expect
+from nodes_trial_sentinels import CrowdedSystem
 from postgres import ok, wait
 
 ROUTER = "redis-sessions-router"
@@ -108,7 +110,44 @@ def change_password(system, writer):
     writer.expect_no_loss()
 
 
+def resize(system, writer):
+    """The second edit removes the primary, which the new routers do not know."""
+    for nodes, layout in (5, "{home: [[3@zone-a, 1@zone-b, 2@zone-c, 0@zone-a, 4@zone-b]]}"), (3, "null"):
+        since = time.monotonic()
+        edit(system, f"{{replicasPerShard: {nodes - 1}, layout: {layout}}}")
+        system.apply()
+        roll(system, writer, nodes)
+        expect_only_handovers(system, writer, since)
+
+
+def expect_only_handovers(system, writer, since):
+    bound = Scenario([system.blueprint], "redis-primary", "redis.sessions").worst("redis-election", "redis-router")
+    expect(writer.longest_gap(since) < bound + Writer.RESOLUTION, "no pause is longer than a handover", writer.longest_gap(since))
+
+
+def lose_zone_of_primary(system, writer):
+    """The zone also has a router, which stays in the Service until Kubernetes notices the loss."""
+    expect(shell(system, PODS[0], f"{OPERATOR} role").startswith("master"), "the primary is on node1")
+    stall = Stall()
+    since = time.monotonic()
+    cut_power("node1")
+    cut = time.monotonic()
+    writer.wait_for_writes()
+    scenario = Scenario([system.blueprint], "zone-loss", "redis.sessions")
+    steps = scenario.steps()
+    pause = writer.longest_gap(since)
+    stalled = stall.end()
+    # Only the upper bound applies, because a client may reach a living router at once.
+    scenario.judge(pause <= sum(step["worst"] for step in steps) + stalled, "power cut", pause, steps, f"stall {stalled:.1f} s")
+
+    boot("node1")
+    wait("the former primary returns as a replica", PATIENCE, lambda: shell(system, PODS[0], f"{OPERATOR} role").startswith("slave"))
+    forget_unreplicated(writer, since - REDIS_LAG, cut)
+    writer.expect_no_loss()
+
+
 def trial(system):
+    system = CrowdedSystem(system.directory)
     deploy(system)
     add_router(system)
     writer = PlainWriter(system, "redis.sessions", "node2")
@@ -121,8 +160,9 @@ def trial(system):
     system.apply()
     since = time.monotonic()
     roll(system, writer, nodes=3)
-    bound = Scenario([system.blueprint], "redis-primary", "redis.sessions").worst("redis-election", "redis-router")
-    expect(writer.longest_gap(since) < bound + Writer.RESOLUTION, "no pause is longer than a handover", writer.longest_gap(since))
+    expect_only_handovers(system, writer, since)
 
+    resize(system, writer)
     change_password(system, writer)
+    lose_zone_of_primary(system, writer)
     writer.stop()

@@ -84,7 +84,7 @@ fn check_class(check: &ClusterCheck<'_>, wanted: Option<&str>, classes: &[Value]
     } else {
         let kubectl = check.kubectl();
         format!(
-            "set storage.class of each datastore in the blueprint\n\
+            "set storage.class and storage.size of each datastore in the blueprint\n\
              or choose a default: {kubectl} annotate --overwrite storageclass NAME {DEFAULT_MARK}=true"
         )
     };
