@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::finishing::{OVERWRITE_SETTINGS, host_script};
-use super::moves::is_refused_move;
 use super::{Change, ChangeKind, Difference, Risk, standby_limits};
 use crate::blueprint::{Blueprint, Postgres, Redis, Region};
 use crate::document::Path;
@@ -106,13 +105,6 @@ impl<'a> FinishingScript<'a> {
             .collect();
         if options.is_empty() {
             return None;
-        }
-
-        if let Some(refused) = nearby.clone().find(|difference| is_refused_move(difference)) {
-            return Some(format!(
-                "do not deploy before you have followed the advice for {} in {}",
-                refused.subject, self.region
-            ));
         }
 
         let command = format!("`{}{}`", self.command, String::from_iter(options));

@@ -81,6 +81,5 @@ fn a_refused_edit_has_no_steps_to_finish_it() {
     shell
         .run("diff b.yaml --against out")
         .prints("do not apply this output")
-        .prints("the advice for Placement of redis.cache")
         .lacks("after the apply, run");
 }

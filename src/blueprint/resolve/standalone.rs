@@ -52,7 +52,7 @@ impl Resolver<'_> {
 
 fn unsupported_platform(at: &Path, platform: StorePlatform) -> Diagnostic {
     let fix = if platform == StorePlatform::Hosts {
-        "set `topology: sentinel` with three hosts, or set `platform: kubernetes`"
+        "run it on Kubernetes, without `platform` and `hosts`; on hosts, use Sentinel with three nodes"
     } else {
         "set `topology: instance`, with `replicasPerShard: 0` for a single server"
     };
