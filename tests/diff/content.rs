@@ -123,7 +123,7 @@ fn ordinary_edits_pass_the_gate() {
     ] {
         edit_blueprint(&shell, old, new);
         shell
-            .run("diff b.yaml --against out --max-risk reload")
+            .run("diff b.yaml --against out --max-risk reload --verbose")
             .exits(0)
             .prints("@@ ");
     }
