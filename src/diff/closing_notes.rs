@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::finishing::{OVERWRITE_SETTINGS, host_script};
+use super::finishing::{CREATE_SECRET_KEYS, OVERWRITE_SETTINGS, host_script};
 use super::{Change, ChangeKind, Difference, Risk, standby_limits};
 use crate::blueprint::{Blueprint, Postgres, Redis, Region};
 use crate::document::Path;
@@ -37,7 +37,14 @@ pub(super) fn script_notes(blueprint: &Blueprint, differences: &[Difference]) ->
         let regions = blueprint.regions.iter();
         scripts.extend(regions.map(|region| FinishingScript::of_redis(redis, region)));
     }
-    scripts.iter().filter_map(|script| script.note(differences)).collect()
+    let finishing = scripts.iter().filter_map(|script| script.note(differences));
+    secrets_note(differences).into_iter().chain(finishing).collect()
+}
+
+fn secrets_note(differences: &[Difference]) -> Option<String> {
+    let mut changes = differences.iter().flat_map(|difference| &difference.changes);
+    let needs_keys = changes.any(|change| change.graded.how.as_deref() == Some(CREATE_SECRET_KEYS));
+    needs_keys.then(|| CREATE_SECRET_KEYS.to_owned())
 }
 
 /// Standby regions go first, unless the primary must lower a limit before them.

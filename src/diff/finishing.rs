@@ -10,6 +10,8 @@ use crate::render::ArtifactSet;
 pub(super) const PATRONI_ROLL: &str = "REGION/patroni/CLUSTER/roll.sh";
 pub(super) const REDIS_ROLL: &str = "REGION/redis/CLUSTER/roll.sh";
 pub(super) const LOAD_REDIS_USERS: &str = "update the users file of Redis, and load it";
+pub(super) const CREATE_SECRET_KEYS: &str =
+    "before the apply, create the missing keys of Secrets with `secrets.sh`; `hagen preflight` lists them";
 pub(super) const OVERWRITE_SETTINGS: &str = "--overwrite-settings";
 pub(super) const KUSTOMIZATION: &str = "REGION/kubernetes";
 

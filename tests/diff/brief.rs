@@ -83,3 +83,53 @@ fn a_refused_edit_has_no_steps_to_finish_it() {
         .prints("do not apply this output")
         .lacks("after the apply, run");
 }
+
+#[test]
+fn new_keys_of_secrets_get_a_note() {
+    const NOTE: &str = "before the apply, create the missing keys of Secrets";
+    let shell = many_services();
+    replace_all(
+        &shell,
+        "redis: {",
+        "redis: {jobs: {memory: 64Mi, topology: standalone}, ",
+    );
+    shell.run("diff b.yaml --against out").prints(&format!("note: {NOTE}"));
+    shell.run("diff b.yaml --against out --format markdown").prints(NOTE);
+    shell
+        .run("diff b.yaml --against out --verbose")
+        .prints("redis-jobs/app-password");
+
+    // Fewer keys need no step, but the same keys in another region do.
+    let shell = shell.render();
+    replace_all(&shell, "jobs: {memory: 64Mi, topology: standalone}, ", "");
+    shell.run("diff b.yaml --against out").exits(1).lacks(NOTE);
+    replace_all(
+        &shell,
+        "regions: {",
+        "strategy: active-passive\nregions: {west: {role: secondary, zones: [d, e, f]}, ",
+    );
+    shell.run("diff b.yaml --against out").prints(NOTE);
+
+    // The first datastore brings the script itself.
+    let redis = "redis: {cache: {memory: 256Mi, topology: cluster}}";
+    let shell = many_services();
+    replace_all(&shell, redis, "redis: {}");
+    let shell = shell.render();
+    replace_all(&shell, "redis: {}", redis);
+    shell.run("diff b.yaml --against out").prints(NOTE);
+}
+
+#[test]
+fn a_replaced_job_shows_what_it_runs() {
+    let shell = many_services();
+    let job = "  migrate: {image: 'example.com/migrate:1.0', command: [db, prepare], job: {before: [services.a]}}\n";
+    replace_all(&shell, "services:\n", &format!("services:\n{job}"));
+    let shell = shell.render();
+    replace_all(&shell, "1.0', command: [db, prepare]", "2.0', command: [db, reset]");
+    for flags in ["", "--verbose", "--format markdown"] {
+        shell
+            .run(&format!("diff b.yaml --against out {flags}"))
+            .prints(r#""example.com/migrate:1.0" -> "example.com/migrate:2.0""#)
+            .prints(r#"["db","prepare"] -> ["db","reset"]"#);
+    }
+}

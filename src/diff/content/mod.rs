@@ -13,6 +13,7 @@ mod redis_users;
 mod routers;
 mod script_values;
 mod scripts;
+mod secret_keys;
 pub(super) mod settings;
 mod syntax;
 mod units;

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::redis_users;
 use super::script_values::{ScriptValues, read_assignments, read_script};
 use super::settings::{
     SettingEdit, changed_login, changed_passphrase, comments_only, compare_settings, is_listed, items_beyond,
@@ -12,6 +11,7 @@ use super::settings::{
     text_change,
 };
 use super::units::ended_schedule;
+use super::{redis_users, secret_keys};
 use crate::diff::{Change, Risk, RiskRating};
 use crate::scan::shell::strip_comments;
 
@@ -113,7 +113,9 @@ pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
         .zip(recognise_script(after))
         .filter(|(old, new)| old.template == new.template);
     let mut changes = match &known {
-        Some((_, new)) if new.template == "secrets/secrets" => return vec![changed_secret_keys()],
+        Some((_, new)) if new.template == secret_keys::TEMPLATE => {
+            return vec![secret_keys::compare_keys(before, after)];
+        }
         Some((old, new)) => compare_settings(&old.values, &new.values, &|edit| rate_value(new.role, edit)),
         // Whoever accepts the commands must still see a shorter retention among them.
         None => {
@@ -129,12 +131,6 @@ pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
     }
     changes.extend(redis_users::compare_rules(before, after));
     changes
-}
-
-/// The script of the Secrets repeats what the objects read, and those objects have the ratings.
-fn changed_secret_keys() -> Change {
-    let advice = "run secrets.sh before you apply, so that every key exists; it replaces no password";
-    Change::between("keys", "deployed", "rendered", RiskRating::new(Risk::None, advice))
 }
 
 /// A value can occur thousands of times, so a report shows only the occurrences that differ.
@@ -279,6 +275,7 @@ fn by_hand() -> RiskRating {
 
 pub(super) fn rate_new_script(text: &str) -> RiskRating {
     match recognise_script(text) {
+        Some(script) if script.template == secret_keys::TEMPLATE => secret_keys::rate_new_keys(),
         Some(_) => RiskRating::new(
             Risk::None,
             "this is one of hagen's built-in scripts, and whatever starts it is rated separately",

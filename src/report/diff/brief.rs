@@ -208,7 +208,8 @@ impl BriefText<'_> {
         let is_reason = |line: &str| line.starts_with("      = ");
         let values = changes.lines().filter(|line| !is_reason(line)).count();
         let most = if self.is_long { FEW_VALUES } else { MAX_ROUTINE_LINES };
-        if values <= most {
+        // The line that counts the rest needs as much room as one more value.
+        if values <= most + 1 {
             self.out.push_str(changes);
             return;
         }

@@ -7,6 +7,7 @@ use anstyle::{AnsiColor, Style};
 use serde_json::Value;
 use similar::TextDiff;
 
+use super::replaced_jobs::program_changes;
 use super::{DiffReport, change_marker, difference_marker, group_by_key, moved_from_suffix, risk_label, times};
 use crate::blueprint::names::ADOPTED;
 use crate::diff::moves::LAYOUT_BEGIN;
@@ -304,6 +305,10 @@ pub(super) fn write_changes(difference: &Difference, style: ChangeStyle, out: &m
         let _ = writeln!(out, "        {}", hunk.header);
         write_text_diff(&hunk.before, &hunk.after, hunk.before.len(), style.paint, out);
     }
+    for change in program_changes(difference) {
+        write_change(&change, style, out);
+    }
+
     let changes: Vec<&Change> = difference.changes.iter().collect();
     let mut groups = group_by_key(&changes, |change| {
         (change.graded.risk, &change.graded.why, &change.graded.how)

@@ -9,6 +9,7 @@ mod json;
 mod manifests;
 mod markdown;
 mod metrics;
+mod replaced_jobs;
 mod times;
 
 use std::collections::BTreeMap;
