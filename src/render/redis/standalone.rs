@@ -59,6 +59,8 @@ struct StandaloneServer<'a> {
     /// The name of the Secret with the certificate.
     tls: Option<String>,
     volume: Option<StandaloneVolume>,
+    /// `maxmemory`, in bytes.
+    max_memory: u64,
     logins: Option<logins::RedisLoginsSection>,
     crash_loss: &'static str,
     backup: Option<BackupContext>,
@@ -219,6 +221,7 @@ fn server_context<'a>(site: &RedisSite<'a>, layout: &'a RedisLayout, pod: Standa
             size: kubernetes::volume_size(redis),
             class: class.map(ToString::to_string).unwrap_or_default(),
         }),
+        max_memory: spec.memory.get(),
         crash_loss: match spec.persistence.append_fsync {
             AppendFsync::Always => "none",
             AppendFsync::Everysec => "up to two seconds of writes",

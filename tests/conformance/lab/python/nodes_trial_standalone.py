@@ -46,6 +46,17 @@ def try_cache(system):
     system.run("sh", "out/home/redis/cache/roll.sh")
 
 
+def try_less_memory(system):
+    """roll.sh must not restart the server with a limit that its keys exceed."""
+    command = ("exec", "redis-sessions-0", "--container=redis", "--", "sh", "/scripts/cli.sh")
+    system.kubectl(*command, "setrange", "ballast", str(30 * 2**20), "x")
+    edit(system, "{memory: 16Mi}")
+    system.apply()
+    report = system.run("sh", "out/home/redis/sessions/roll.sh", status=3)
+    expect("the new pod has 16 MiB" in report, "roll.sh refuses too little memory", report)
+    system.kubectl(*command, "del", "ballast")
+
+
 def replace_volume(system):
     """Takes the steps of the runbook for a lost volume."""
     system.kubectl("delete", "pvc", "data-redis-sessions-0", "--wait=false")
@@ -89,8 +100,10 @@ def trial(system):
     system.apply(status=1)
     roll(system, writer, nodes=1)
 
-    # The append-only file from before must not come back.
-    edit(system, "{persistence: null}")
+    try_less_memory(system)
+
+    # The append-only file from before must not come back. The keys now fit into less memory.
+    edit(system, "{memory: 48Mi, persistence: null}")
     system.apply()
     roll(system, writer, nodes=1)
 

@@ -116,6 +116,7 @@ former=$(say "$deployed" | sed 's/\.apps//' | grep -Fvx "$workload" | tr '\n' ' 
 
 size=2560Mi
 class=''
+memory=536870912
 
 # Growing the volumes of a StatefulSet. The API server refuses any change to a claim template, so these functions expand
 # the PVCs and then replace the StatefulSet while its pods keep running. Each function may be repeated.
@@ -367,9 +368,25 @@ is_outdated() {
   [ "${running:-$wanted}" != "$wanted" ] || volume_needs_restart "$name-0"
 }
 
+# check_memory: the new pod loads all keys before it evicts any. If they need much more than its lower limit, the container
+# would run out of memory at every start.
+check_memory() {
+  is_ready 2>/dev/null || return 0
+  usage=$(ask info memory) || fail "$name-0 does not answer"
+  needed=$(say "$usage" | tr -d '\r' | awk -F : -v memory="$memory" '
+    { info[$1] = $2 }
+    END {
+      bytes = info["used_memory"] - info["mem_clients_normal"] - info["mem_aof_buffer"]
+      if (info["maxmemory"] + 0 > memory && bytes > memory * 5 / 4) printf "%.0f", bytes / 1048576
+    }')
+  [ -z "$needed" ] || refuse "the keys need about $needed MiB, and the new pod has $((memory / 1048576)) MiB, so it may not start." \
+    "Raise \`memory\` and apply again before a drain restarts the pod. If you need fewer keys, delete them and run this script again."
+}
+
 # --- 1. Check. Flux applies nothing until the volume has grown, so the check of the apply may have to wait for step 2.
 volumes_check "$name" "$size" "$class"
 [ -n "$volumes_steps" ] || check_applied
+check_memory
 if [ "$dry_run" = yes ]; then
   [ -z "$volumes_steps" ] || say "$volumes_steps" | sed 's/^/would /'
   if ! is_current "$workload" || is_outdated; then say "would restart $name-0"; else say 'the pod is as applied'; fi
