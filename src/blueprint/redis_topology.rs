@@ -39,6 +39,8 @@ pub(crate) struct WrittenTopologies {
     /// Each standalone Redis, with those of `FIELDS_OF_SEVERAL` that it sets.
     standalone: BTreeMap<String, Vec<&'static [&'static str]>>,
     unwritten: BTreeSet<String>,
+    /// Each Redis that has neither `use` nor `eviction`.
+    without_use: BTreeSet<String>,
 }
 
 impl WrittenTopologies {
@@ -50,6 +52,9 @@ impl WrittenTopologies {
                 let own = root.get("redis")?.get(name.as_str())?;
                 keys.iter().copied().try_fold(own, Node::get)
             };
+            if find(&["use"]).is_none() && find(&["eviction"]).is_none() {
+                written.without_use.insert(name.to_string());
+            }
             let Some(topology) = find(&["topology"]).and_then(Node::scalar) else {
                 written.unwritten.insert(name.to_string());
                 continue;
@@ -87,6 +92,11 @@ impl WrittenTopologies {
 
     pub(crate) fn is_unwritten(&self, name: &str) -> bool {
         self.unwritten.contains(name)
+    }
+
+    /// Whether the Redis evicts keys only because that is the default.
+    pub(crate) fn lacks_use(&self, name: &str) -> bool {
+        self.without_use.contains(name)
     }
 
     /// The fields that a standalone server sets, but cannot use.

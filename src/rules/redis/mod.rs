@@ -25,6 +25,7 @@ mod sentinels_cannot_promote;
 mod sentinels_decide_alone_or_never;
 mod shard_lies_in_one_zone;
 mod snapshots_are_too_far_apart;
+mod use_is_not_stated;
 mod variable_cannot_connect;
 mod writes_need_every_replica;
 mod zone_holds_the_majority_of_primaries;
@@ -65,4 +66,5 @@ pub(crate) static RULES: &[&Rule] = &[
     &writes_need_every_replica::RULE,
     &messages_stay_in_their_region::RULE,
     &variable_cannot_connect::RULE,
+    &use_is_not_stated::RULE,
 ];
