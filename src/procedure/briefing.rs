@@ -44,16 +44,6 @@ pub(super) fn add_tell_step(builder: &mut ProcedureBuilder<'_>) {
             "{which} is not replicated between regions. A failover loses its data in {lost}."
         ));
     }
-    for store in alone
-        .iter()
-        .filter(|store| store.is_self_hosted() && store.spec.backup.is_some())
-    {
-        step = step.note(format!(
-            "The keys of Redis {} return only if you restore a snapshot from {lost}, as its runbook \
-             data-corruption.md describes. The expected data loss assumes that you do.",
-            store.name
-        ));
-    }
     let jobs: Vec<&str> = blueprint.jobs.iter().map(|job| job.name.as_str()).collect();
     if !jobs.is_empty() && builder.moves_primary() {
         step = step.note(format!(

@@ -135,6 +135,7 @@ impl Procedure {
                 .chain(migration.as_ref().and_then(|scope| scope.wiring_warning.clone()))
                 .chain(guided::context_warning(&builder))
                 .chain(taken_over::list_warnings(&builder))
+                .chain(waves::unrestored_redis_warnings(&builder))
                 .collect(),
             forecast: None,
             gitops: blueprint.spec.operations.gitops.clone(),

@@ -6,10 +6,11 @@ use super::builder::ProcedureBuilder;
 use super::call::{CommandCall, Expect, StepCheck};
 use super::intent::RecoveryStage;
 use super::site::{RecoverySite, SiteRole, jsonpath_per_item};
-use super::step::{RecoveryStep, RepeatPolicy};
+use super::step::{Phase, RecoveryStep, RepeatPolicy};
 use super::step_id::{StepId, StepKind};
 use crate::assess::constants::REDIS_RESTORE;
 use crate::assess::region as times;
+use crate::blueprint::raw::Usage;
 use crate::blueprint::{ItemRef, Postgres, Redis, names};
 use crate::plan::{Maker, RegionPlan, platform};
 
@@ -101,6 +102,36 @@ pub(crate) fn add_redis_steps(
     if let Some(decision) = redis_restore_decision(builder, site, store, &readme) {
         builder.add_step(decision);
     }
+}
+
+/// Names the snapshots that a failover does not restore. The expected data loss counts them, although the Redis of the
+/// surviving region stays as it is.
+pub(super) fn unrestored_redis_warnings(builder: &ProcedureBuilder<'_>) -> Vec<String> {
+    let blueprint = builder.blueprint;
+    let Some(lost) = builder.intent.lost.as_deref().and_then(|name| blueprint.region(name)) else {
+        return Vec::new();
+    };
+    if builder.intent.to.is_none() {
+        return Vec::new();
+    }
+
+    let mut warnings = Vec::new();
+    for store in blueprint.redis.iter().filter(|store| store.in_region(lost)) {
+        let keeps_data = matches!(store.spec.usage, Usage::Sessions | Usage::Queue);
+        let has_snapshots = store.is_self_hosted() && store.spec.backup.is_some();
+        let decision = redis_step_id(builder, store, StepKind::RedisData);
+        // A later phase fills only the Redis of the rebuilt region, which the survivor's clients do not use.
+        let mut steps = builder.steps.iter();
+        let is_restored = steps.any(|step| step.id == decision && step.phase == Phase::Failover);
+        if keeps_data && has_snapshots && !is_restored {
+            warnings.push(format!(
+                "The failover does not restore Redis {}. Its keys from {} return only if you restore a snapshot, as \
+                 its runbook data-corruption.md describes. The expected data loss assumes that you do.",
+                store.name, lost.name
+            ));
+        }
+    }
+    warnings
 }
 
 /// The id of a Redis step. It names the datastore only if the blueprint has several.

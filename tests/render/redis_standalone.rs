@@ -117,6 +117,33 @@ fn a_lost_zone_needs_a_backup_unless_the_server_is_a_cache() {
 }
 
 #[test]
+fn assess_names_the_restarts_of_routine_work() {
+    // 30 s to start, and 10 s to load 512 MiB.
+    Shell::with_blueprint(BASE)
+        .run("assess b.yaml")
+        .prints("stops for up to 40 s at every node drain");
+    let overlay = "redis: {pages: {topology: sentinel}, jobs: {topology: sentinel}}";
+    Shell::with_overlay(BASE, overlay)
+        .run("assess b.yaml o.yaml")
+        .prints("NODE LOSS")
+        .lacks("node drain");
+}
+
+#[test]
+fn a_plan_names_the_snapshots_that_it_does_not_restore() {
+    const GAP: &str = "The failover does not restore Redis";
+    let overlay = "strategy: active-passive\nregions: {away: {role: secondary, zones: [d, e, f]}}";
+    let shell = Shell::with_overlay(BASE, overlay).render();
+    let failover = shell.read("out/runbooks/region-home.md");
+    assert!(failover.contains(&format!("{GAP} jobs")), "{failover}");
+    assert!(!failover.contains(&format!("{GAP} pages")), "{failover}");
+
+    // A rebuilt region has a step for the snapshot.
+    let shell = Shell::with_blueprint(BASE).render();
+    assert!(!shell.read("out/runbooks/region-home.md").contains(GAP));
+}
+
+#[test]
 fn the_resolved_blueprint_loads_again() {
     let shell = Shell::with_blueprint(BASE).render();
     let resolved = shell.command("validate b.yaml --resolved").output().unwrap().stdout;

@@ -104,8 +104,11 @@ fn new_volume_time(store: &SystemPart<'_, Redis>, region: &Region, hit: Hit<'_>)
         .with_input(&store.field_path("topology"), "standalone");
     // The advice points at the first input.
     repair.inputs.rotate_right(1);
+    // Without `minReplicasToWrite`, a failover has no limit on the lost writes, and would miss the RPO instead.
     repair.outside_fix = Some(
-        "for a failover, use a Redis with `topology: sentinel`; for a restore, keep a `backup` outside the zone".into(),
+        "for a failover, use a Redis with `topology: sentinel` and `minReplicasToWrite: 1`; for a restore, keep a \
+         `backup` outside the zone"
+            .into(),
     );
     response_time(store).then(decision::restore_or_repair(store, work, repair))
 }

@@ -75,6 +75,7 @@ impl<'a> ScreenParts<'a> {
         notes.extend(describe_former_source(assessment, blueprint));
         notes.extend(board.other_scenarios());
         notes.extend(board.restore_note());
+        notes.extend(notes::describe_single_servers(assessment, blueprint));
         notes.extend(site::describe_only_zone(assessment, blueprint, imported.is_some()));
         notes.extend(notes::without_objective(assessment));
         notes.extend(imported.into_iter().flat_map(notes::scope));

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use crate::assess::scenarios::REDIS_PRIMARY;
+use crate::assess::time::Bound;
 use crate::blueprint::accepted_risks::AcceptedRisk;
+use crate::blueprint::{Blueprint, ItemRef};
 use crate::import::Imported;
 use crate::knowledge::catalog::catalog;
 use crate::report::assess::blocks::ReportBlock;
@@ -27,6 +30,28 @@ fn describe_data_at_risk(scenario: &Scenario) -> Option<String> {
 fn name_items(rows: &[&Row], applies: fn(&Row) -> bool) -> Option<String> {
     let items = words::unique(rows.iter().filter(|row| applies(row)).flat_map(|row| &row.items));
     (!items.is_empty()).then(|| words::name_few(&items, items.len()))
+}
+
+/// The cost of a standalone Redis in routine work, which no failure scenario shows. A restart takes as long as a crash.
+pub(super) fn describe_single_servers(assessment: &Assessment, blueprint: &Blueprint) -> Option<String> {
+    let servers = blueprint.redis.iter().filter(|redis| redis.spec.is_standalone());
+    let items = Vec::from_iter(servers.map(|redis| ItemRef::Redis(&redis.name).to_string()));
+    let mut scenarios = assessment.scenarios.iter();
+    let crashes = scenarios.find(|scenario| scenario.id == REDIS_PRIMARY.id)?;
+    let own_rows = crashes
+        .rows
+        .iter()
+        .filter(|row| row.items.iter().any(|item| items.contains(item)));
+    let longest = own_rows.map(|row| row.outage.derivation.time).max()?;
+
+    let length = match longest.bound {
+        Bound::Known => format!(" for up to {}", longest.worst.rounded(u64::div_ceil)),
+        Bound::Unknown | Bound::Unbounded => String::new(),
+    };
+    let names = words::name_few(&items, items.len());
+    Some(format!(
+        "A standalone server also stops{length} at every node drain, upgrade or change of its settings: {names}."
+    ))
 }
 
 /// Counts the scenarios without an objective, and names only those that can destroy data.
