@@ -167,8 +167,19 @@ fn is_dangling(why: &std::io::Error) -> bool {
     )
 }
 
-/// A file, or all files below a directory, in order; links are followed; what is hidden is left out, and so are the
-/// templates of a Helm chart.
+/// Whether a link lies in a git repository and leads out of it.
+fn leaves_repository(link: &Path) -> bool {
+    let directory = Path::new(".").join(link.parent().unwrap_or(link));
+    let Ok(directory) = directory.canonicalize() else {
+        return false;
+    };
+    let top = directory.ancestors().find(|part| paths::is_repository_root(part));
+    top.zip(link.canonicalize().ok())
+        .is_some_and(|(top, target)| !target.starts_with(top))
+}
+
+/// A file, or all files below a directory, in order. Links are followed within the repository. What is hidden is left
+/// out, and so are the templates of a Helm chart.
 fn collect_path(
     path: &Path,
     args: &Check,
@@ -207,6 +218,18 @@ fn collect_path(
                             .unread
                             .insert(portable_name(entry.path()), (GapReason::Excluded, "hidden"));
                     }
+                }
+            }
+            // A pull request could otherwise have a finding quote any file of the CI runner.
+            Ok(entry) if entry.depth() > 0 && entry.path_is_symlink() && leaves_repository(entry.path()) => {
+                let cause = "this symbolic link leads out of the repository; name its target to check it";
+                if entry.file_type().is_dir() {
+                    walk.skip_current_dir();
+                    collected
+                        .unread
+                        .insert(portable_name(entry.path()), (GapReason::Unreadable, cause));
+                } else {
+                    collected.skip_file(portable_name(entry.path()), cause, output);
                 }
             }
             Ok(entry) if entry.file_type().is_file() => collect_file(entry.path(), args, collected, output)?,
