@@ -253,6 +253,9 @@ impl BuiltPart {
                 cause,
                 GapReason::Value.next_step(),
             ));
+        } else if let Some(value) = self.unknown_values.first() {
+            let text = "the chart only prints this unknown value; in a condition, it would count as true";
+            self.record.assume(value.span, text.to_owned());
         }
     }
 

@@ -298,6 +298,10 @@ pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Resu
     let accepts_gaps = assessment.unread.is_empty() && !build.gaps.is_empty();
     if accepts_gaps {
         super::built::print_notes(&build, output);
+        output.note(
+            "\nThe overlay's `assessment: {unread: []}` accepts these gaps. It also accepts every later gap,\n\
+             such as a database whose build breaks.",
+        );
     }
 
     // Without this, a change that breaks the build of a failing database would turn the run into a pass.
@@ -305,8 +309,8 @@ pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Resu
     let is_incomplete = has_verdict && !accepts_gaps && (build.lacks_objects() || lacks_base);
     if is_incomplete && passes && !stops {
         output.note(
-            "\nThe exit status is 1 because hagen could not read everything that is deployed. To accept\nthat, \
-             set `assessment: {unread: []}` in an overlay.",
+            "\nThe exit status is 1 because hagen could not read everything that is deployed. To accept\nthese \
+             gaps and all later ones, set `assessment: {unread: []}` in an overlay.",
         );
     }
     Ok(if stops || !passes || is_incomplete {

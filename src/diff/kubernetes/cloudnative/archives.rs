@@ -120,11 +120,14 @@ pub(super) fn rate_built_in(field: &ChangedField<'_>) -> RiskRating {
     }
 }
 
+const FIRST_BACKUP_ADVICE: &str = "a backup that starts during this restart can fail; when the Cluster is healthy \
+    again, take a base backup and wait for it, because nothing can be restored without one";
+
 /// Rates the step from `old` to the rendered archive.
 fn rate_archive(field: &ChangedField<'_>, old: Option<ClusterArchive<'_>>) -> RiskRating {
     let built_in = ClusterArchive::built_in(field.old);
     let Some(old) = old.as_ref().or(built_in.as_ref()) else {
-        return restart_rating();
+        return restart_rating().by(FIRST_BACKUP_ADVICE);
     };
     let Some(new) = ClusterArchive::of(field.new, field.region.new) else {
         return RiskRating::new(
