@@ -309,6 +309,14 @@ impl Derivation {
         self
     }
 
+    /// Adds a reason to the description of the first step.
+    pub(crate) fn because(mut self, reason: &str) -> Self {
+        if let Some(first) = self.steps.first_mut() {
+            first.what = format!("{}, because {reason}", first.what);
+        }
+        self
+    }
+
     /// Assigns the steps without an item to `item`.
     pub(crate) fn for_item(mut self, item: &str) -> Self {
         self.steps

@@ -2,7 +2,7 @@
 
 use super::constants::{DUMP, DUMP_RESTORE, NEW_DATABASE, REPOINT};
 use super::derivation::{Derivation, Term, UNSET};
-use super::region::copy_time;
+use super::step_times::copy_time;
 use super::time::{Bound, Time};
 use crate::blueprint::raw::Manager;
 use crate::blueprint::units::Duration;

@@ -2,12 +2,14 @@
 //!
 //! `verdict` compares the results with the targets.
 
+pub(crate) mod archive;
 pub(crate) mod backup_replica;
 pub(crate) mod callers;
 pub(crate) mod constants;
 pub(crate) mod derivation;
 pub(crate) mod dump;
 pub(crate) mod guided;
+pub(crate) mod guided_steps;
 pub(crate) mod levels;
 pub(crate) mod members;
 pub(crate) mod migrations;
@@ -19,6 +21,7 @@ pub(crate) mod requirement;
 pub(crate) mod restore;
 pub(crate) mod scenarios;
 pub(crate) mod state;
+pub(crate) mod step_times;
 pub(crate) mod survival;
 pub(crate) mod time;
 

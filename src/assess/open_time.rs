@@ -104,17 +104,21 @@ impl Term {
 }
 
 impl Derivation {
-    /// The part of a target that the known steps leave, unless that is too little for the others.
-    pub(crate) fn time_left(&self, target: Millis) -> Option<Millis> {
+    /// The least time that the steps without a known duration need together.
+    pub(crate) fn least_open_time(&self) -> Millis {
         let open = self
             .counted_steps()
             .filter(|step| step.time.bound != Bound::Known && step.by == Actor::People);
         let tasks = BTreeSet::from_iter(open.filter_map(|step| OpenTime::from_field(step.missing.last()?)));
-        let least = (LEAST_FOR_PEOPLE.0 * tasks.len() as u64).max(1000);
+        Millis((LEAST_FOR_PEOPLE.0 * tasks.len() as u64).max(1000))
+    }
+
+    /// The part of a target that the known steps leave, unless that is too little for the others.
+    pub(crate) fn time_left(&self, target: Millis) -> Option<Millis> {
         target
             .0
             .checked_sub(self.time.worst.0)
-            .filter(|left| *left >= least)
+            .filter(|left| *left >= self.least_open_time().0)
             .map(Millis)
     }
 

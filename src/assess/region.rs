@@ -4,12 +4,13 @@ use super::Estimate;
 use super::constants::{DNS_TTL, NODE_START};
 use super::derivation::{Derivation, Term};
 use super::people::{self, Alarm};
+pub(crate) use super::step_times::{command_time, copy_time, pod_start_time};
 use super::survival::readiness::start_step;
 use super::survival::standby::delayed_replay_time;
 use super::time::Time;
 use crate::blueprint::raw::{HealthCheck, OwnPhase, Scenario, Supabase, Tier};
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Blueprint, ItemRef, Postgres, PostgresRole, PostgresRuntime, Targets, names, service};
+use crate::blueprint::{Blueprint, ItemRef, Postgres, PostgresRole, PostgresRuntime, Targets, names};
 use crate::path;
 use crate::plan::alert_timing::SUPABASE_DOWN;
 
@@ -23,8 +24,6 @@ pub(crate) const SILENCE: u64 = 5;
 pub(crate) const UNHEARD: u64 = 35;
 /// The seconds after which a WAL archive that has not answered a probe counts as lost.
 pub(crate) const ARCHIVE_SILENCE: u64 = 20;
-/// The seconds that one command is taken to need.
-const COMMAND: u64 = 3;
 
 /// The tightest targets for the loss of a region, of the system and of its databases.
 pub(crate) fn region_loss_targets(blueprint: &Blueprint) -> Targets {
@@ -66,14 +65,6 @@ pub(crate) fn notice_time(blueprint: &Blueprint, lost: &str, has_survivor: bool)
         (String::new(), Alarm::region_down(blueprint, lost))
     };
     people::time_to_respond(blueprint, &item, alarm).into()
-}
-
-/// The checks and commands of a step.
-pub(crate) fn command_time(count: usize) -> Estimate {
-    Estimate::up_to(
-        COMMAND * count as u64,
-        format!("{count} × {COMMAND} s for commands, assumed (X-RC-1)"),
-    )
 }
 
 /// The witnesses notice the silence, and it lasts.
@@ -157,15 +148,6 @@ pub(crate) fn restart_time(cluster: &Postgres) -> Estimate {
     )
 }
 
-/// Pods start in so many rounds, one after the other, on nodes that exist.
-pub(crate) fn pod_start_time(rounds: u64) -> Estimate {
-    let start = service::START;
-    Estimate::up_to(
-        rounds * start.secs(),
-        format!("{rounds} × {start:#} to start pods, assumed (X-RC-3)"),
-    )
-}
-
 /// The services of a region grow to their full size in two rounds. A region without pods needs nodes first.
 pub(crate) fn scale_up_time(blueprint: &Blueprint, region: &str) -> Estimate {
     let slowest = blueprint
@@ -194,24 +176,6 @@ pub(crate) fn scale_up_time(blueprint: &Blueprint, region: &str) -> Estimate {
 /// The kubelet brings a changed ConfigMap into running pods.
 pub(crate) fn mounted_file() -> Estimate {
     Estimate::up_to(120, "2 min until the kubelet updates a file, assumed (X-RC-3)")
-}
-
-/// The whole database is copied once.
-pub(crate) fn copy_time(cluster: &Postgres) -> Estimate {
-    let data = cluster.spec.data.as_ref();
-    let at = path!["postgres", cluster.name, "data"];
-    let size = data.and_then(|data| data.size);
-    let rate = data
-        .and_then(|data| data.restore_throughput)
-        .filter(|rate| rate.per_second() > 0);
-    let seconds = size
-        .zip(rate)
-        .map_or(0, |(size, rate)| size.get().div_ceil(rate.per_second().max(1)));
-    let time = Time::exactly(Duration::from_millis(seconds.saturating_mul(1000)));
-    let term = Term::new("", "", time, "size / restoreThroughput (X-PG-3)");
-    term.require_input(&at.key("size"), size)
-        .require_input(&at.key("restoreThroughput"), rate)
-        .into()
 }
 
 /// The seconds until a health check has changed its verdict, at most (X-DN-1).

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::doubts::Doubt;
 use super::pod_place::PodPlace;
 use super::raw::{ENDPOINT, LINE, Name, Tier, Url, prose};
 use super::units::Duration;
 use super::unknown_settings::UnknownSettings;
-use crate::kubernetes::scheduling::MemberSpread;
+use crate::kubernetes::scheduling::{GroupSpread, MemberSpread, Separation};
 
 const REGION_NAME: &str = r"^[a-z0-9-]+$";
 
@@ -34,6 +35,9 @@ pub(crate) struct DeclaredStore {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["db"]]))]
     pub services: Vec<Name>,
+    /// Whether clients reach the datastore through any of its `services`, so that they need none of them by itself.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub peers: bool,
     /// The region of the primary. Default: the primary region.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = REGION_NAME), extend("examples" = ["us-east-1"]))]
@@ -47,6 +51,9 @@ pub(crate) struct DeclaredStore {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000), extend("examples" = [3]))]
     pub shards: Option<u32>,
+    /// Whether no zone has two instances of one shard, or half of the shards' primaries.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub shards_apart: bool,
     /// The zone and node of each instance, the primary first. Instances that are not listed follow `spread`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [[{"zone": "us-east-1a"}]]))]
@@ -78,6 +85,9 @@ pub(crate) struct DeclaredStore {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5s"]))]
     pub lag: Option<Duration>,
+    /// Whether the lag counts as unlimited instead of unknown if `lag` is not set.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub unlimited_lag: bool,
     /// The proxies, sentinels and operators that it relies on, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"pooler": {"role": "proxy", "members": 2}}]))]
@@ -102,6 +112,13 @@ pub(crate) struct DeclaredStore {
     /// Whether a restarted instance is unavailable until the key holders unseal it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub sealed: bool,
+    /// Whether PostgreSQL runs with `fsync` off, so that the loss of a machine can corrupt an instance.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub fsync_off: bool,
+    /// The open questions that `hagen assess` states on its first screen.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["cache"]]))]
+    pub doubts: Vec<Doubt>,
     /// The assumptions behind these fields, which `hagen assess` prints.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["The operator has its default settings."]]))]
@@ -176,6 +193,31 @@ pub(crate) struct StoreSpread {
     /// The rule for zones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zones: Option<SpreadRule>,
+    /// The `maxSkew` of the rule for nodes: how many more instances one node may have than another. Default: 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 10_000), extend("examples" = [2]))]
+    pub node_skew: Option<u32>,
+    /// The `maxSkew` of the rule for zones. Default: 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 10_000), extend("examples" = [2]))]
+    pub zone_skew: Option<u32>,
+    /// The number of zones in which the instances may run. Default: all zones of the region.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 10_000), extend("examples" = [2]))]
+    pub zone_count: Option<u32>,
+}
+
+impl From<GroupSpread> for StoreSpread {
+    fn from(spread: GroupSpread) -> Self {
+        let skew = |separation: Separation| Some(separation.max_skew).filter(|skew| *skew > 1);
+        Self {
+            nodes: spread_rule(spread.nodes.strength),
+            zones: spread_rule(spread.zones.strength),
+            node_skew: skew(spread.nodes),
+            zone_skew: skew(spread.zones),
+            zone_count: spread.zone_count,
+        }
+    }
 }
 
 /// How instances are placed across nodes or zones.
@@ -324,6 +366,18 @@ pub(crate) struct DeclaredBackup {
     /// Whether the backup includes a log for point-in-time recovery.
     #[serde(default, skip_serializing_if = "is_default")]
     pub point_in_time: bool,
+    /// PostgreSQL's `archive_timeout`, if the log is a WAL archive. Without `maxAge`, it decides the data loss.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["5m"]))]
+    pub archive_timeout: Option<Duration>,
+    /// The longest time between two base backups of a WAL archive. With `archiveTimeout` and without `restoreTime`,
+    /// hagen derives the known steps of a restore from it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["1d"]))]
+    pub base_interval: Option<Duration>,
+    /// Whether no schedule takes base backups, so that the WAL which a restore must replay grows without limit.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub unscheduled: bool,
     /// How long a backup is kept.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["7d"]))]
@@ -350,6 +404,10 @@ pub(crate) struct DeclaredBackup {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["30m"]))]
     pub restore_time: Option<Duration>,
+    /// The open questions that `hagen assess` states on its first screen, unless another backup has none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["hidden-failure"]]))]
+    pub doubts: Vec<Doubt>,
     /// The reason why it cannot be restored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = prose::PROSE), extend("examples" = ["its schedule is suspended"]))]
@@ -361,6 +419,11 @@ pub(crate) struct DeclaredBackup {
 pub(crate) const UNREAD_BACKUP: &str = "unread";
 
 impl DeclaredBackup {
+    /// The age of the latest recovery point, without the upload of a WAL file.
+    pub(crate) fn longest_age(&self) -> Option<Duration> {
+        self.max_age.or(self.archive_timeout)
+    }
+
     pub(crate) fn describe_place(&self) -> String {
         match (&self.claim, &self.region) {
             (Some(claim), _) => format!("on the PVC {claim}"),
@@ -392,11 +455,13 @@ impl DeclaredStore {
     }
 }
 
-pub(crate) const fn spread_rule(spread: MemberSpread) -> SpreadRule {
+/// `None` is an unknown spread.
+pub(crate) const fn spread_rule(spread: MemberSpread) -> Option<SpreadRule> {
     match spread {
-        MemberSpread::Together => SpreadRule::Together,
-        MemberSpread::Unconstrained => SpreadRule::Unconstrained,
-        MemberSpread::Preferred => SpreadRule::Preferred,
-        MemberSpread::Required => SpreadRule::Required,
+        MemberSpread::Together => Some(SpreadRule::Together),
+        MemberSpread::Unconstrained => Some(SpreadRule::Unconstrained),
+        MemberSpread::Unknown => None,
+        MemberSpread::Preferred => Some(SpreadRule::Preferred),
+        MemberSpread::Required => Some(SpreadRule::Required),
     }
 }

@@ -30,6 +30,8 @@ pub(crate) struct MergedCluster<'a> {
     /// The fields of `backup` as they are written.
     pub(crate) archive: &'a ArchiveExtensions,
     written_replication: Option<Replication>,
+    /// `None` until the blueprint is resolved.
+    pub(super) namespace: Option<&'a str>,
 }
 
 impl Extensions {
@@ -40,13 +42,17 @@ impl Extensions {
             block: own.kubernetes.as_ref().unwrap_or(&NO_BLOCK),
             archive: &own.backup,
             written_replication: own.replication,
+            namespace: None,
         }
     }
 }
 
 impl Blueprint {
     pub(crate) fn merged_cluster<'a>(&'a self, cluster: &'a Postgres) -> MergedCluster<'a> {
-        self.extensions.merged_cluster(cluster)
+        MergedCluster {
+            namespace: Some(&self.namespace),
+            ..self.extensions.merged_cluster(cluster)
+        }
     }
 
     /// The Secrets that the operator generates and owns. Nothing else may create or overwrite them.

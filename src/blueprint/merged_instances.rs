@@ -6,14 +6,15 @@ use serde_json::json;
 
 use super::Region;
 use super::cluster_spec::KeptGroup;
-use super::declared_stores::{DeclaredStore, FailoverMode, RunBy, SpreadRule, StoreSpread, spread_rule};
+use super::declared_stores::{DeclaredStore, FailoverMode, RunBy, SpreadRule, StoreSpread};
 use super::merged_cluster::MergedCluster;
 use super::observed_instances::FailingPart;
 use super::pod_place::PodPlace;
 use crate::document::{Node, Path};
 use crate::kubernetes::cloudnative_instances::{instance_labels, instance_scheduling, listed_hosts};
 use crate::kubernetes::node_selection::is_zone;
-use crate::kubernetes::scheduling::{MemberSpread, SchedulingFields};
+use crate::kubernetes::pod_group::PodGroup;
+use crate::kubernetes::scheduling::{MemberSpread, PodDomain, RuleDefect, SchedulingFields, Separation};
 use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 
@@ -66,7 +67,7 @@ impl<'a> MergedCluster<'a> {
             .filter(|_| region.is_primary())
             .unwrap_or_default();
         let spec = Node::from_json(&json!(self.block.spec));
-        let scheduling = instance_scheduling(&spec, self.block.spec.at("affinity.enablePodAntiAffinity") != false);
+        let scheduling = self.scheduling(&spec);
         let mut ready = self
             .cluster
             .member_count(region)
@@ -116,28 +117,51 @@ impl<'a> MergedCluster<'a> {
         store
     }
 
+    /// Whether the placement rules were changed after the import, so that the instances count as moved.
+    pub(crate) fn assumes_moved_instances(self, region: &Region) -> bool {
+        let Some(observed) = self.block.observed.as_ref().filter(|_| region.is_primary()) else {
+            return false;
+        };
+        let spec = Node::from_json(&json!(self.block.spec));
+        self.forbids_places(&self.scheduling(&spec), &observed.places, region)
+    }
+
     /// Whether the Cluster's own placement rules apply, and select nodes by name.
-    fn keeps_listed_hosts(self) -> bool {
+    pub(crate) fn keeps_listed_hosts(self) -> bool {
         self.keeps(KeptGroup::Pods) && listed_hosts(self.block.spec.field("affinity")).is_some()
     }
 
-    fn instance_spread(self, scheduling: &SchedulingFields<'_>) -> StoreSpread {
+    /// `spec` is that of the block, as a tree.
+    fn scheduling(self, spec: &Node) -> SchedulingFields<'_> {
+        instance_scheduling(spec, self.block.spec.at("affinity.enablePodAntiAffinity") != false)
+    }
+
+    fn instance_pods(self) -> PodGroup<'a> {
         let name = self.cluster.object();
         let inherited = self.block.spec.at("inheritedMetadata.labels").entries();
         let mut labels = Vec::from_iter(inherited.map(|(key, value)| (key, value.as_str().map(str::to_owned))));
         for (key, value) in instance_labels(&name) {
             labels.push((key, (!value.is_empty()).then(|| value.to_owned())));
         }
+        PodGroup::from_operator(&labels).in_namespace(self.namespace)
+    }
 
-        let [nodes, zones] = scheduling.spread(&labels).map(|written| {
-            let decides = self.keeps(KeptGroup::Pods) || written == MemberSpread::Together;
-            Some(if decides {
-                spread_rule(written)
-            } else {
-                SpreadRule::Required
-            })
-        });
-        StoreSpread { nodes, zones }
+    fn instance_spread(self, scheduling: &SchedulingFields<'_>) -> StoreSpread {
+        let mut spread = scheduling.spread(&self.instance_pods());
+        // hagen's own rules spread the instances evenly, unless a selector binds them to one place.
+        for separation in [&mut spread.nodes, &mut spread.zones] {
+            if !self.keeps(KeptGroup::Pods) && separation.strength != MemberSpread::Together {
+                *separation = Separation::even(MemberSpread::Required);
+            }
+        }
+        spread.into()
+    }
+
+    /// The fault of the Cluster's own topology spread constraint over zones.
+    pub(crate) fn zone_rule_defect(self) -> Option<RuleDefect> {
+        let spec = Node::from_json(&json!(self.block.spec));
+        let rules = self.scheduling(&spec).rules(&self.instance_pods());
+        rules.defective_rule(PodDomain::Zone).map(|(_, defect)| defect)
     }
 
     /// Whether the anti-affinity rules out the observed places, which shows that it was changed after the import.

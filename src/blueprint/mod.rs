@@ -16,6 +16,7 @@ pub(crate) mod cluster_spec;
 pub(crate) mod database_balancer;
 pub(crate) mod declared_stores;
 pub mod dns;
+pub(crate) mod doubts;
 pub(crate) mod edge;
 pub mod explain;
 pub(crate) mod extensions;

@@ -27,6 +27,8 @@ pub(super) struct ImportedStore {
     pub pod_labels: BTreeMap<String, String>,
     /// The classes of the PVCs that its operator creates. `None` stands for the default class.
     pub storage_classes: Vec<Option<String>>,
+    /// Whether another cluster writes to one of its archives.
+    pub shares_archive: bool,
     pub notes: Vec<String>,
 }
 

@@ -27,6 +27,7 @@ pub(crate) mod repair;
 mod rest;
 mod scope;
 mod services;
+mod shared_spreads;
 mod stores;
 mod unknown_objects;
 mod unknown_stores;

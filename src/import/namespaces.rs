@@ -10,9 +10,10 @@ use super::objects::NamespaceObjects;
 use super::origins::{LocatedOrigins, Origin};
 use super::places::{self, ClusterPlaces};
 use super::workload::{ImportedWorkload, RelatedObjects};
-use super::{needs, placeholders, regions, stores, workload_origins};
+use super::{needs, placeholders, regions, shared_spreads, stores, workload_origins};
 use crate::kubernetes::selector::NAMESPACE_NAME;
 use crate::path;
+use crate::scan::stores::read_stores;
 
 /// The new names for those of a namespace that are taken. All of its names are taken afterwards.
 fn resolve_collisions(
@@ -54,7 +55,7 @@ fn draft_workloads<'a>(objects: &NamespaceObjects<'_>, controllers: &'a PodContr
     let mut draft = Draft::default();
     let mut related = RelatedObjects::new(objects);
     for controller in &controllers.all {
-        match ImportedWorkload::import(&mut related, controller) {
+        match ImportedWorkload::import(&mut related, controller, objects.namespace) {
             Ok(mut service) => {
                 if objects.namespace != objects.cluster.scope.namespaces[0] {
                     service.rest.entry("podMetadata").or_insert(serde_json::Value::Null)["labels"][NAMESPACE_NAME] =
@@ -148,12 +149,15 @@ pub(super) fn draft_system<'a>(
 ) -> SystemDraft<'a> {
     let mut store_names = BTreeSet::new();
     let mut drafts = Vec::new();
-    for (objects, controllers) in namespaces.iter().zip(controllers) {
+    let data_stores = Vec::from_iter(namespaces.iter().map(|objects| read_stores(objects.files)));
+    let archive_faults = stores::ArchiveFaults::new(namespaces, &data_stores);
+    for ((objects, controllers), data_stores) in namespaces.iter().zip(controllers).zip(&data_stores) {
         let mut draft = draft_workloads(objects, controllers);
         // The stores of operators and providers come first, because their workloads are no services.
-        stores::import_data_stores(objects, &mut draft);
+        stores::import_data_stores(objects, data_stores, &archive_faults, &mut draft);
         stores::charts::import_workload_stores(objects, &mut draft);
         stores::unseen::import_unknown_kinds(objects, controllers, &mut draft);
+        shared_spreads::discount_shared_spreads(objects, &mut draft);
         qualify_stores(objects.namespace, &mut draft, &mut store_names);
         drafts.push(draft);
     }

@@ -21,6 +21,8 @@ pub(crate) struct Origin {
     pub field: String,
     /// The change to make, in the vendor's words.
     pub advice: Option<String>,
+    /// Whether the advice is to change a value, so that a report can add the value that is enough.
+    pub takes_value: bool,
     /// For a backup with a status: the time since it last succeeded.
     pub last_success: Option<Duration>,
     /// The file and the line of something that was not read, and therefore has no span.
@@ -42,6 +44,13 @@ impl Origin {
         Self {
             advice: Some(advice.into()),
             ..self
+        }
+    }
+
+    pub(super) fn advice_on_value(self, advice: impl Into<String>) -> Self {
+        Self {
+            takes_value: true,
+            ..self.advice(advice)
         }
     }
 

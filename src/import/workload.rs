@@ -11,8 +11,9 @@ use super::rest::{self, JsonFields, insert_nonempty, take_if, take_map};
 use super::{NamespaceObjects, array_or_empty, credentials, str_or_empty};
 use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::cron::{self, Schedule};
-use crate::blueprint::raw::{SpreadMode, anti_affinity_mode};
-use crate::kubernetes::node_selection::has_topology;
+use crate::blueprint::raw::{placement_rules, spread_mode};
+use crate::kubernetes::rendered_pods::RenderedPod;
+use crate::kubernetes::scheduling::PodDomain;
 use crate::scan::containers::WorkloadPod;
 
 /// An upgrade reads the annotation from the live object, but an uninstall only from the stored manifest.
@@ -119,8 +120,17 @@ impl<'a> RelatedObjects<'a> {
 }
 
 impl ImportedWorkload {
+    /// Its part in a datastore that hagen has rendered.
+    pub(super) fn rendered(&self) -> Option<RenderedPod<'_>> {
+        RenderedPod::from_labels(&self.labels)
+    }
+
     /// Imports a workload. The error says why it cannot be.
-    pub(super) fn import<'a>(related: &mut RelatedObjects<'a>, controller: &PodController<'_>) -> Result<Self, String> {
+    pub(super) fn import<'a>(
+        related: &mut RelatedObjects<'a>,
+        controller: &PodController<'_>,
+        namespace: &str,
+    ) -> Result<Self, String> {
         let object = &*controller.object;
         let name = controller.service.as_str();
         let kind = str_or_empty(&object["kind"]);
@@ -180,7 +190,7 @@ impl ImportedWorkload {
                     &mut spec,
                 );
                 container::import_probes(&mut first, &mut own.fields);
-                own.import_placement((&pod, &labels), &first);
+                own.import_placement(&pod, &labels, namespace, &first);
                 insert_nonempty(&mut own.fields, "selector", selector);
             }
         }
@@ -467,20 +477,13 @@ impl ImportedWorkload {
     }
 
     /// Writes Kubernetes' own behaviour where hagen's defaults differ from it.
-    fn import_placement(&mut self, (pod, labels): (&JsonFields, &Value), container: &JsonFields) {
-        let constraints = pod.get("topologySpreadConstraints").map_or(&[][..], array_or_empty);
-        let mode = |key: &str| match (
-            constraints.iter().find(|item| has_topology(item, key)),
-            anti_affinity_mode(pod, labels, key),
-        ) {
-            (Some(found), _) if found["whenUnsatisfiable"] == "DoNotSchedule" => SpreadMode::Hard,
-            (Some(_), SpreadMode::None) => SpreadMode::Soft,
-            (_, by_affinity) => by_affinity,
-        };
+    fn import_placement(&mut self, pod: &JsonFields, labels: &Value, namespace: &str, container: &JsonFields) {
+        let rules = placement_rules(pod, labels, namespace);
+        let mode = |domain| spread_mode(&rules.0, domain);
         insert_nonempty(
             &mut self.fields,
             "spread",
-            json!({"zone": mode("topology.kubernetes.io/zone"), "node": mode("kubernetes.io/hostname")}),
+            json!({"zone": mode(PodDomain::Zone), "node": mode(PodDomain::Node)}),
         );
         let tolerations = pod.get("tolerations").map_or(&[][..], array_or_empty);
         let lost = tolerations

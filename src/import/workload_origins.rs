@@ -9,6 +9,8 @@ use super::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use super::origins::{Origin, Origins};
 use crate::blueprint::names;
 use crate::kubernetes::kinds::pod_field;
+use crate::kubernetes::pod_group::PodGroup;
+use crate::kubernetes::scheduling::{PodDomain, SchedulingFields};
 use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 
@@ -108,8 +110,16 @@ fn add_workload_origins(origins: &mut Origins, name: &str, object: &Value, scale
 
     // By default a hard constraint still counts a lost node or zone, and can leave the new pods Pending.
     let spread = in_pod("topologySpreadConstraints");
-    for (field, key) in [("spread.zone", names::ZONE), ("spread.node", names::HOSTNAME)] {
-        let advice = format!("spread the pods by `{key}`, with `nodeTaintsPolicy: Honor`");
+    let pods = PodGroup::from_template(spec.at("template.metadata.labels"));
+    let rules = SchedulingFields::from_pod(pod).rules(&pods);
+    for (field, domain, key) in [
+        ("spread.zone", PodDomain::Zone, names::ZONE),
+        ("spread.node", PodDomain::Node, names::HOSTNAME),
+    ] {
+        let advice = match rules.defective_rule(domain) {
+            Some((_, defect)) => format!("correct the constraint for `{key}`: {}", defect.advice()),
+            None => format!("spread the pods by `{key}`, with `nodeTaintsPolicy: Honor`"),
+        };
         add(field, spread.clone().advice(advice));
     }
     add("spread", spread);

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::knowledge::engines::lists_word;
-use crate::knowledge::keys::{EngineHint, KeyMeaning, has_word, mentions_store, mentions_telemetry};
+use crate::knowledge::keys::{EngineHint, KeyMeaning, has_word, is_store_key, mentions_store, mentions_telemetry};
 
 const WEB_SCHEMES: &str = "http https ws wss grpc grpcs tcp";
 /// The word after these schemes is a bucket or a path.
@@ -33,6 +33,8 @@ pub(crate) struct HostMention {
     pub is_certain: bool,
     /// Whether its scheme, port or key is that of a database, cache or broker.
     pub is_store: bool,
+    /// Whether the host itself must be one. An application that only has to do with a datastore is not enough.
+    pub is_store_itself: bool,
     /// Set if the word is evidently the address of a datastore.
     pub engine: Option<EngineHint>,
 }
@@ -255,6 +257,7 @@ impl<'a> HostScanner<'a> {
             host,
             is_certain: true,
             is_store: true,
+            is_store_itself: true,
             engine: Some(EngineHint::Database),
         }));
         let mut at = 0;
@@ -304,6 +307,7 @@ impl<'a> HostScanner<'a> {
                 host,
                 is_certain: false,
                 is_store: false,
+                is_store_itself: false,
                 engine: None,
             }));
         }
@@ -404,6 +408,7 @@ impl<'a> HostScanner<'a> {
             host: host.to_ascii_lowercase(),
             is_certain,
             is_store,
+            is_store_itself: is_store && (has_store_form && !is_web || is_store_key(self.key)),
             engine: is_store_address.then(|| self.guess_engine(scheme, port, host)),
         })
     }

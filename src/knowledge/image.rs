@@ -55,3 +55,9 @@ pub(crate) fn image_program(image: &str) -> &str {
         .next()
         .unwrap_or_default()
 }
+
+/// Whether an image keeps its users' data in SQLite unless a setting names a database server.
+pub(crate) fn defaults_to_sqlite(image: &str) -> bool {
+    const PROGRAMS: [&str; 5] = ["forgejo", "gitea", "n8n", "uptime-kuma", "vaultwarden"];
+    PROGRAMS.contains(&image_program(image)) || ImageName::parse(image).repository.ends_with("vaultwarden/server")
+}

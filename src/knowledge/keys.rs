@@ -27,7 +27,7 @@ const FRAMEWORK_WORDS: &str = "app default spring quarkus django sqlalchemy";
 const STORE_WORDS: &str = "db database databases datasource sql pg pghost dbhost jdbc es rds nats etcd solr consul";
 const STORE_STEMS: &str = "postgres pgsql redis valkey keydb dragonfly mysql mariadb mongo rabbit amqp kafka elastic \
     opensearch memcache cassandra scylla clickhouse cockroach zookeeper minio sqlserver mssql oracle couch \
-    influx neo4j";
+    influx neo4j weaviate qdrant milvus chromadb meilisearch typesense surrealdb arango documentdb";
 
 /// The meaning of a value, going by its name.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -75,6 +75,24 @@ pub(crate) fn mentions_store(name: &str) -> bool {
     split_words(name)
         .iter()
         .any(|word| lists_word(STORE_WORDS, word) || is_engine(word))
+}
+
+/// Whether a name is that of a datastore's own address, as `ORDERS_DB_HOST` is. `DB_API_URL` and `POSTGREST_HOST` only
+/// mention a datastore.
+pub(crate) fn is_store_key(name: &str) -> bool {
+    const ENGINE_ENDINGS: [&str; 6] = ["", "d", "db", "mq", "ql", "search"];
+    let is_exact_engine = |word: &str| {
+        let mut endings = STORE_STEMS.split(' ').filter_map(|stem| word.strip_prefix(stem));
+        endings.any(|ending| ENGINE_ENDINGS.contains(&ending))
+    };
+    let mut words = split_words(name).into_iter().rev();
+    let subject = words.find(|word| {
+        let is_address = [HOST_WORDS, PEER_WORDS, FILLER_WORDS]
+            .iter()
+            .any(|list| lists_word(list, word));
+        !is_address || lists_word(STORE_WORDS, word)
+    });
+    subject.is_some_and(|word| lists_word(STORE_WORDS, &word) || is_exact_engine(&word))
 }
 
 pub(crate) fn mentions_certificate(name: &str) -> bool {

@@ -1,6 +1,7 @@
 //! Facts about other programs that both a blueprint and the readers of files need.
 
 pub(crate) mod address_range;
+pub(crate) mod backup_timing;
 pub(crate) mod catalog;
 pub(crate) mod code;
 pub mod credential;
@@ -23,4 +24,5 @@ pub(crate) mod redis_files;
 pub mod secrets;
 pub(crate) mod setting;
 pub(crate) mod shell;
+pub(crate) mod typos;
 pub mod units;

@@ -54,13 +54,13 @@ pub(crate) fn instance_scheduling(spec: &Node, has_own_rule: bool) -> Scheduling
         MemberSpread::Preferred
     };
     SchedulingFields {
-        node_selector: affinity.get("nodeSelector"),
-        node_affinity: affinity.get("nodeAffinity"),
-        pod_affinity: affinity.get("additionalPodAffinity"),
-        anti_affinity: affinity.get("additionalPodAntiAffinity"),
+        node_selector: affinity.child("nodeSelector"),
+        node_affinity: affinity.child("nodeAffinity"),
+        pod_affinity: affinity.child("additionalPodAffinity"),
+        pod_affinity_field: "additionalPodAffinity",
+        anti_affinity: affinity.child("additionalPodAntiAffinity"),
         constraints: spec.at("topologySpreadConstraints").items().iter().collect(),
         implied: Vec::from_iter(has_own_rule.then_some((key, strength))),
-        knows_plain_labels: false,
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Map, Value};
 
 use super::tree::ObjectTree;
+use crate::knowledge::typos::is_mistyped;
 
 pub(crate) const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 pub(crate) const HOSTNAME: &str = "kubernetes.io/hostname";
@@ -45,6 +46,17 @@ impl NodeLabel {
             Some("os" | "arch") => Self::Machine,
             _ => Self::Other,
         }
+    }
+}
+
+/// The label of Kubernetes of which a topology key is a near miss.
+pub(crate) fn intended_key(key: &str) -> Option<&'static str> {
+    match key {
+        "kubernetes.io/zone" | "topology.k8s.io/zone" => Some(ZONE),
+        "topology.kubernetes.io/hostname" => Some(HOSTNAME),
+        _ => [ZONE, HOSTNAME]
+            .into_iter()
+            .find(|own| *own != key && is_mistyped(key, own)),
     }
 }
 

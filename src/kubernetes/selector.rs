@@ -5,6 +5,19 @@ use super::tree::ObjectTree;
 /// The label with the name of a namespace. An import of several namespaces gives it to the pods outside the first.
 pub(crate) const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 
+/// Roles that Patroni, Sentinel and operators write on the pods of a data store, whatever the label is called.
+pub(crate) const ROLES: [&str; 9] = [
+    "leader",
+    "master",
+    "primary",
+    "replica",
+    "secondary",
+    "slave",
+    "standby",
+    "standby_leader",
+    "sync_standby",
+];
+
 /// One condition of a selector.
 pub struct Requirement<'a> {
     /// The label.
@@ -59,6 +72,14 @@ impl<'a> Requirement<'a> {
         Self {
             key: expression.text("key"),
             test,
+        }
+    }
+
+    /// Whether it asks for the role that a data store gives to some of its pods.
+    pub(crate) fn is_role(&self) -> bool {
+        match &self.test {
+            Test::In(values) => !values.is_empty() && values.iter().all(|value| ROLES.contains(value)),
+            Test::NotIn(_) | Test::Exists | Test::Absent | Test::Never => false,
         }
     }
 

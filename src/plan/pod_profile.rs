@@ -7,36 +7,23 @@ use serde_json::Value;
 use super::pod_volumes::{PodVolume, pod_volumes_in};
 use super::running_pods::{RunningPods, may_lie_in};
 use crate::blueprint::pod_fields::PodFields;
-use crate::blueprint::raw::{SpreadMode, WorkloadKind, anti_affinity_mode};
+use crate::blueprint::raw::{SpreadMode, WorkloadKind, placement_rules};
 use crate::blueprint::units::Duration;
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Blueprint, Region, Service, names};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
-use crate::kubernetes::node_selection::{NodeLabel, NodeSelection, REQUIRED};
+use crate::kubernetes::node_selection::{NodeLabel, NodeSelection};
+use crate::kubernetes::pod_group::SelectsOwnPods;
 use crate::kubernetes::requests::quantity;
-use crate::kubernetes::tree::array_or_empty;
+pub(crate) use crate::kubernetes::scheduling::PodDomain;
+use crate::kubernetes::scheduling::{MemberSpread, PlacementRule, PlacementRules, RuleKind, Separation};
 use crate::path;
 
 /// The toleration that Kubernetes adds to a pod without one (F-K8-02).
 pub(crate) const DEFAULT_TOLERATION: Duration = Duration::from_secs(300);
 
-/// A group of nodes that may fail together.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum PodDomain {
-    Node,
-    Zone,
-}
-
-impl PodDomain {
-    fn from_term(term: &Value) -> Option<Self> {
-        match NodeLabel::from_key(term["topologyKey"].as_str()?) {
-            NodeLabel::Host => Some(Self::Node),
-            NodeLabel::Zone => Some(Self::Zone),
-            NodeLabel::Region | NodeLabel::Machine | NodeLabel::Other => None,
-        }
-    }
-}
+const DOMAINS: [PodDomain; 2] = [PodDomain::Node, PodDomain::Zone];
 
 /// The part of a region's nodes that the pods may use.
 #[derive(Debug, Clone)]
@@ -81,6 +68,10 @@ pub(crate) struct PodProfile {
     pub places: Option<RunningPods>,
     pub subset: Option<NodeSubset>,
     pub rules: Vec<DomainRule>,
+    /// The field with a hard topology spread constraint whose key no node has.
+    pub blocking_rule: Option<Path>,
+    /// The spread over nodes and over zones that `spread` and the pod's own rules give together.
+    separations: [Separation; 2],
     /// The time in `adopted.pod.tolerations`, which wins over `toleration`.
     pub toleration: Option<Duration>,
     pub tolerates_forever: bool,
@@ -94,12 +85,18 @@ impl PodProfile {
     pub(crate) fn new(blueprint: &Blueprint, service: &Service, region: &Region) -> Self {
         let mut profile = Self {
             volumes: pod_volumes_in(blueprint, service, region),
+            separations: DOMAINS.map(|domain| written_separation(service, domain)),
             ..Self::default()
         };
         if let Some(fields) = service.pod_fields(Some(region)) {
             profile.kind = fields.kind;
             profile.subset = selected_nodes(fields, region);
-            profile.rules = domain_rules(fields, &pod_labels(blueprint, service, fields));
+            let labels = pod_labels(blueprint, service, fields);
+            let rules = placement_rules(fields.pod.0, &labels, &blueprint.namespace);
+            profile.rules = domain_rules(fields, &rules);
+            let constraints = path!["pod", "topologySpreadConstraints"];
+            profile.blocking_rule = rules.blocking_rule().map(|_| fields.source(&constraints));
+            profile.separations = DOMAINS.map(|domain| combined_separation(service, &rules, domain));
         }
         // A block cannot change the tolerations for a lost node.
         if let Some(rest) = &service.spec.adopted {
@@ -163,15 +160,23 @@ impl PodProfile {
 
     /// The fewest allowed nodes that these zones have together, if that is known.
     pub(crate) fn nodes_in<'z>(&self, region: &Region, zones: impl Iterator<Item = &'z str>) -> Option<u64> {
-        let add = |(count, sum): (u64, Option<u64>), zone: &str| {
-            (count + 1, sum.zip(self.counted_nodes(zone)).map(|(sum, own)| sum + own))
-        };
-        let (count, counted) = zones.fold((0, Some(0)), add);
+        let zones = Vec::from_iter(zones);
+        let counted: Option<u64> = zones.iter().map(|zone| self.counted_nodes(zone)).sum();
+        if counted.is_some() {
+            return counted;
+        }
+
+        // Named nodes may lie in any of the pods' zones, so only all of those zones together surely contain them.
+        if let Some(named) = self.subset.as_ref().and_then(|subset| subset.named) {
+            let has_all = self.usable_zones(region).all(|zone| zones.contains(&zone));
+            return has_all.then_some(named);
+        }
+
+        // The other zones get the remainder first: of 7 nodes in 3 zones, one zone has at least 2, and two have 4.
+        let nodes = u64::from(region.spec.nodes?.count);
+        let count = zones.len() as u64;
         let all = (region.spec.zones.len() as u64).max(1);
-        let share = |nodes: u64| count * (nodes / all) + (nodes % all).saturating_sub(all.saturating_sub(count));
-        counted
-            .or_else(|| self.subset.as_ref()?.named)
-            .or(region.spec.nodes.map(|nodes| share(nodes.count.into())))
+        Some(count * (nodes / all) + (nodes % all).saturating_sub(all.saturating_sub(count)))
     }
 
     /// The smallest domain that may hold all pods, whatever their spread.
@@ -217,18 +222,14 @@ impl PodProfile {
             .any(|rule| rule.kind == DomainRuleKind::Exclusive && rule.domain >= domain)
     }
 
-    /// The difference in pods that a hard spread allows between such domains.
-    pub(crate) fn skew(&self, domain: PodDomain) -> u64 {
-        let skews = self
-            .rules
-            .iter()
-            .filter(|rule| rule.domain == domain)
-            .filter_map(|rule| match rule.kind {
-                DomainRuleKind::Spread { skew, .. } => Some(skew),
-                DomainRuleKind::Exclusive => Some(1),
-                DomainRuleKind::Beside => None,
-            });
-        skews.min().unwrap_or(1)
+    /// How far the pods are kept apart over such domains.
+    pub(crate) fn separation(&self, domain: PodDomain) -> Separation {
+        let [nodes, zones] = self.separations;
+        match domain {
+            _ if self.is_exclusive(domain) => Separation::even(MemberSpread::Required),
+            PodDomain::Node => nodes,
+            PodDomain::Zone => zones,
+        }
     }
 
     /// Whether a volume may keep a pod in the zone in which it started.
@@ -386,7 +387,32 @@ pub(crate) fn pod_labels(blueprint: &Blueprint, service: &Service, fields: PodFi
     Value::Object(labels)
 }
 
-fn domain_rules(fields: PodFields<'_>, labels: &Value) -> Vec<DomainRule> {
+/// The effect of the topology spread constraint that hagen renders for `spread`.
+const fn written_separation(service: &Service, domain: PodDomain) -> Separation {
+    let mode = match domain {
+        PodDomain::Node => service.spec.spread.node,
+        PodDomain::Zone => service.spec.spread.zone,
+    };
+    Separation::even(match mode {
+        SpreadMode::Hard => MemberSpread::Required,
+        SpreadMode::Soft => MemberSpread::Preferred,
+        SpreadMode::None => MemberSpread::Unconstrained,
+    })
+}
+
+fn combined_separation(service: &Service, rules: &PlacementRules<'_, Value>, domain: PodDomain) -> Separation {
+    let written = written_separation(service, domain);
+    let own = rules.separation(domain);
+    let has_own_constraints = rules.0.iter().any(PlacementRule::is_spread);
+    if !has_own_constraints {
+        return written.or_better(own);
+    }
+    // The constraints of an adopted pod replace those for `spread`, so `spread` can only rule them out. An import does
+    // that for a constraint that counts the pods of other workloads too.
+    if written.is_counted() { own } else { Separation::NONE }
+}
+
+fn domain_rules(fields: PodFields<'_>, written: &PlacementRules<'_, Value>) -> Vec<DomainRule> {
     let mut rules = Vec::new();
     let mut add = |field: Path, domain, kind| {
         rules.push(DomainRule {
@@ -395,15 +421,15 @@ fn domain_rules(fields: PodFields<'_>, labels: &Value) -> Vec<DomainRule> {
             kind,
         })
     };
-    for (key, domain) in [(names::HOSTNAME, PodDomain::Node), (names::ZONE, PodDomain::Zone)] {
-        if anti_affinity_mode(fields.pod.0, labels, key) == SpreadMode::Hard {
-            add(
-                path!["pod", "affinity", "podAntiAffinity"],
-                domain,
-                DomainRuleKind::Exclusive,
-            );
+
+    for domain in DOMAINS {
+        let is_exclusive = |rule: &PlacementRule<'_, Value>| rule.is_exclusive() && rule.domain() == Some(domain);
+        if written.0.iter().any(is_exclusive) {
+            let field = path!["pod", "affinity", "podAntiAffinity"];
+            add(field, domain, DomainRuleKind::Exclusive);
         }
     }
+
     let is_on_host = |port: &Value| port["hostPort"].as_u64() > Some(0) || *fields.pod.field("hostNetwork") == true;
     if fields.kind == WorkloadKind::DaemonSet {
         add(path!["kind"], PodDomain::Node, DomainRuleKind::Exclusive);
@@ -414,19 +440,26 @@ fn domain_rules(fields: PodFields<'_>, labels: &Value) -> Vec<DomainRule> {
     {
         add(at.key("ports"), PodDomain::Node, DomainRuleKind::Exclusive);
     }
-    let beside = array_or_empty(&fields.pod.field("affinity")["podAffinity"][REQUIRED]);
-    for domain in beside.iter().filter_map(PodDomain::from_term) {
+
+    for (_, domain) in written.attractions() {
         add(path!["pod", "affinity", "podAffinity"], domain, DomainRuleKind::Beside);
     }
-    for spread in fields.pod.list("topologySpreadConstraints") {
-        let [skew, min_domains] =
-            ["maxSkew", "minDomains"].map(|key| spread[key].as_u64().unwrap_or(1).clamp(1, 10_000));
-        let kind = DomainRuleKind::Spread {
-            skew,
+
+    // A constraint that counts none of the pods holds none of them back either.
+    let limiting = written.0.iter().filter(|rule| rule.selects != SelectsOwnPods::No);
+    for rule in limiting.filter(|rule| rule.is_required) {
+        if let RuleKind::Spread {
+            max_skew,
             min_domains,
-            counts_lost: spread["nodeTaintsPolicy"] != "Honor",
-        };
-        if let Some(domain) = PodDomain::from_term(spread).filter(|_| spread["whenUnsatisfiable"] == "DoNotSchedule") {
+            counts_lost,
+        } = rule.kind
+            && let Some(domain) = rule.domain()
+        {
+            let kind = DomainRuleKind::Spread {
+                skew: max_skew.into(),
+                min_domains: min_domains.into(),
+                counts_lost,
+            };
             add(path!["pod", "topologySpreadConstraints"], domain, kind);
         }
     }

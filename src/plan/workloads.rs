@@ -13,10 +13,11 @@ use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::declared_stores::SpreadRule;
 use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::pod_fields::FieldMap;
-use crate::blueprint::raw::{self, SpreadMode, WorkloadKind};
+use crate::blueprint::raw::{self, WorkloadKind};
 use crate::blueprint::units::{Bytes, Cpu, Duration};
 use crate::blueprint::{Blueprint, Redis, Region, Service, cloudnative, fence};
 use crate::kubernetes::requests::{ONE, stated_amount, with_init_containers};
+use crate::kubernetes::scheduling::{MemberSpread, Separation};
 
 /// The highest priority that is given where none is written; an RTO takes its seconds off.
 const HIGHEST_PRIORITY: u64 = 1_000_000;
@@ -181,16 +182,13 @@ fn service_workload<'a>(
     plain: ScheduledWorkload<'a>,
 ) -> ScheduledWorkload<'a> {
     let profile = PodProfile::new(blueprint, service, region);
-    let spread = &service.spec.spread;
-    let is_even = |domain, mode| {
-        !profile.may_fail_together()
-            && (profile.is_exclusive(domain) || (mode == SpreadMode::Hard && profile.skew(domain) == 1))
-    };
+    let is_even =
+        |domain| !profile.may_fail_together() && profile.separation(domain) == Separation::even(MemberSpread::Required);
     let is_daemon = profile.kind == WorkloadKind::DaemonSet;
     let over_zones = if is_daemon {
         profile.subset.is_none()
     } else {
-        is_even(PodDomain::Zone, spread.zone)
+        is_even(PodDomain::Zone)
     };
     ScheduledWorkload {
         pods: profile.running_pods(region, running_pods(service, region)),
@@ -201,7 +199,7 @@ fn service_workload<'a>(
             plain.request
         },
         zones: if over_zones { Zones::Even } else { Zones::Any },
-        apart: is_even(PodDomain::Node, spread.node),
+        apart: is_even(PodDomain::Node),
         budget: service.spec.disruption.into(),
         is_held: profile.hold_reason().is_some(),
         profile,

@@ -5,7 +5,7 @@ use std::ops::Deref;
 
 use serde::{Deserialize, Serialize};
 
-use crate::assess::guided::RestoreWork;
+use crate::assess::guided_steps::RestoreWork;
 
 macro_rules! step_kinds {
     ($($variant:ident = $name:expr,)*) => {

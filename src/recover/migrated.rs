@@ -4,7 +4,7 @@ use chrono::DateTime;
 use serde::Serialize;
 
 use super::journal::{JournalEvent, RecoveryJournal};
-use crate::assess::region::command_time;
+use crate::assess::step_times::command_time;
 use crate::blueprint::units::Duration;
 use crate::procedure::Procedure;
 use crate::procedure::guided::GuidedScript;

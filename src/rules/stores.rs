@@ -77,10 +77,19 @@ pub(super) fn check_spread(rule: &Rule, store: &DataStore<'_>, has_zones: impl F
         return None;
     }
     let name = store.name.escape_debug();
-    let spreads = [(store.over_nodes, "node"), (store.over_zones, "zone")];
+    // A rule that spreads the members over zones keeps them off one node too.
+    let has_zone_rule = store
+        .over_zones
+        .is_some_and(|zones| zones.value >= MemberSpread::Unknown);
+    let over_nodes = store
+        .over_nodes
+        .filter(|nodes| nodes.value == MemberSpread::Together || !has_zone_rule);
+    let spreads = [(over_nodes, "node"), (store.over_zones, "zone")];
     let known = spreads.into_iter().filter_map(|(spread, unit)| Some((spread?, unit)));
     let (spread, unit) = known.min_by_key(|(spread, _)| spread.value)?;
-    let matters = || store.over_nodes == Some(spread) || store.object.is_none_or(|it| has_zones(it.namespace()));
+    // A constraint over zones shows that the cluster has zones, even if it spreads nothing.
+    let knows_zones = || store.zone_rule_defect.is_some() || store.object.is_none_or(|it| has_zones(it.namespace()));
+    let matters = || over_nodes == Some(spread) || knows_zones();
     let zones = if store.object.is_some() {
         "`topology.kubernetes.io/zone`"
     } else {
@@ -96,14 +105,21 @@ pub(super) fn check_spread(rule: &Rule, store: &DataStore<'_>, has_zones: impl F
                 "change `{}` so that the instances run in several zones",
                 spread.field
             )),
-        MemberSpread::Unconstrained if matters() => rule
-            .finding_as(
-                Level::Warning,
-                spread.place(),
-                format!("all instances of `{name}` may share one {unit}"),
-            )
-            .fix(format!("spread them over {zones} with `{}`", spread.field)),
-        MemberSpread::Unconstrained | MemberSpread::Preferred | MemberSpread::Required => return None,
+        MemberSpread::Unconstrained if matters() => {
+            let title = format!("all instances of `{name}` may share one {unit}");
+            match store.zone_rule_defect {
+                Some(defect) => rule
+                    .finding_as(Level::Warning, defect.place(), title)
+                    .label("this constraint does not spread them")
+                    .fix(defect.value.advice()),
+                None => rule
+                    .finding_as(Level::Warning, spread.place(), title)
+                    .fix(format!("spread them over {zones} with `{}`", spread.field)),
+            }
+        }
+        MemberSpread::Unconstrained | MemberSpread::Unknown | MemberSpread::Preferred | MemberSpread::Required => {
+            return None;
+        }
     };
     Some(finding.because(format!(
         "the loss of that {unit} leaves no instance that could take over"

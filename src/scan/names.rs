@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::FileSet;
 use super::objects::{Object, all_objects, text_at};
 use crate::diagnostics::nearest;
+use crate::knowledge::typos::is_mistyped;
 
 /// The number of names compared on each side of a wanted one. It keeps the cost of a suggestion constant.
 const WINDOW: usize = 8;
@@ -84,24 +85,4 @@ impl<'a> ObjectNames<'a> {
         self.nearest(kind, namespace, name)
             .filter(|near| is_mistyped(name, near))
     }
-}
-
-/// Whether a name is a typo of another. A different word or number names a different object: `user-api`, `api-v2`.
-pub(crate) fn is_mistyped(name: &str, other: &str) -> bool {
-    let front = name
-        .bytes()
-        .zip(other.bytes())
-        .take_while(|(left, other)| left == other)
-        .count();
-    let name = &name.as_bytes()[front..];
-    let other = &other.as_bytes()[front..];
-    let back = name
-        .iter()
-        .rev()
-        .zip(other.iter().rev())
-        .take_while(|(left, other)| left == other)
-        .count();
-    [name, other]
-        .iter()
-        .all(|rest| rest.len() - back <= 2 && !rest[..rest.len() - back].iter().any(u8::is_ascii_digit))
 }

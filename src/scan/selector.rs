@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::document::Node;
+use crate::kubernetes::selector::ROLES;
 pub(crate) use crate::kubernetes::selector::{Requirement, Test};
 
 /// Labels that Kubernetes and Istio give to the pods of a template that does not have them.
@@ -24,19 +25,6 @@ const RUNTIME_LABELS: [&str; 15] = [
     "topology.kubernetes.io/zone",
 ];
 
-/// Roles that Patroni, Sentinel and operators write on the pods of a data store, whatever the label is called.
-const ROLES: [&str; 9] = [
-    "leader",
-    "master",
-    "primary",
-    "replica",
-    "secondary",
-    "slave",
-    "standby",
-    "standby_leader",
-    "sync_standby",
-];
-
 impl Requirement<'_> {
     /// Whether labels fit it.
     pub fn matches(&self, labels: &BTreeMap<&str, &str>) -> bool {
@@ -45,7 +33,7 @@ impl Requirement<'_> {
 
     /// Whether the label is added at run time, so templates need not have it.
     pub fn is_runtime_label(&self) -> bool {
-        RUNTIME_LABELS.contains(&self.key) || ROLES.contains(&self.key) || is_role(self)
+        RUNTIME_LABELS.contains(&self.key) || ROLES.contains(&self.key) || self.is_role()
     }
 
     /// Whether it is about a label of somebody's domain: an operator or a mesh may write it.
@@ -261,12 +249,4 @@ fn sorted_unique(numbers: impl Iterator<Item = usize>) -> Vec<usize> {
     numbers.sort_unstable();
     numbers.dedup();
     numbers
-}
-
-/// Whether a condition is about the role that a data store gives to its pods.
-fn is_role(requirement: &Requirement<'_>) -> bool {
-    match &requirement.test {
-        Test::In(values) => !values.is_empty() && values.iter().all(|value| ROLES.contains(value)),
-        _ => false,
-    }
 }

@@ -16,6 +16,9 @@ use super::selector::Selector;
 use crate::diagnostics::Place;
 use crate::document::Node;
 pub(crate) use crate::kubernetes::node_selection::is_zone;
+use crate::kubernetes::pod_group::{PodGroup, SelectsOwnPods};
+use crate::kubernetes::scheduling::{PlacementRule, PodDomain, RuleKind, SchedulingFields};
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::FileSet;
 use crate::scan::kustomize::Kustomize;
 use crate::scan::places::Places;
@@ -403,52 +406,37 @@ impl<'a> ManifestWorkload<'a> {
         self.scaler.is_none() && self.max_replicas().is_some_and(|most| most.count == 0)
     }
 
-    /// The required terms of its pod anti-affinity.
-    pub(crate) fn required_anti_affinity(&self) -> impl Iterator<Item = &'a Node> {
-        let path = [
-            "spec",
-            "affinity",
-            "podAntiAffinity",
-            "requiredDuringSchedulingIgnoredDuringExecution",
-        ];
-        list_at(self.template, &path)
+    /// Its affinities and topology spread constraints.
+    pub(crate) fn placement_rules(&self) -> Vec<PlacementRule<'a, Node>> {
+        let namespace = text_at(self.object.node, &["metadata", "namespace"]);
+        let pods = PodGroup::from_template(self.template.at("metadata.labels")).in_namespace(namespace);
+        let mut rules = SchedulingFields::from_pod(self.template.child("spec")).rules(&pods).0;
+
+        // A template without labels is invalid. A rule that names the workload is meant for its pods all the same.
+        for rule in rules.iter_mut().filter(|_| self.labels.is_empty()) {
+            if self.is_named_by(rule.written.child("labelSelector")) {
+                rule.selects = SelectsOwnPods::Yes;
+            }
+        }
+        rules
     }
 
-    /// The preferred terms of its pod anti-affinity.
-    pub(crate) fn preferred_anti_affinity(&self) -> impl Iterator<Item = &'a Node> {
-        let path = [
-            "spec",
-            "affinity",
-            "podAntiAffinity",
-            "preferredDuringSchedulingIgnoredDuringExecution",
-        ];
-        list_at(self.template, &path).filter_map(|term| term.get("podAffinityTerm"))
+    /// Its anti-affinities and topology spread constraints, whichever pods they select.
+    pub(crate) fn separating_rules(&self) -> impl Iterator<Item = PlacementRule<'a, Node>> + use<'a> {
+        let rules = self.placement_rules().into_iter();
+        rules.filter(|rule| rule.kind != RuleKind::Affinity)
     }
 
-    pub(crate) fn spread_constraints(&self) -> impl Iterator<Item = &'a Node> {
-        list_at(self.template, &["spec", "topologySpreadConstraints"])
+    /// The topology spread constraints that count its own pods.
+    pub(crate) fn own_spread_constraints(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
+        self.separating_rules()
+            .filter(|rule| rule.is_spread() && rule.selects_own_pods())
+            .map(|rule| rule.written)
     }
 
     /// Whether a selector picks its pods.
     pub(crate) fn is_selected_by(&self, selector: &Node) -> bool {
         Selector::Labels(selector).matches(&self.labels)
-    }
-
-    /// Whether a term or constraint selects this workload's pods. If the template has no labels, which is invalid,
-    /// naming the workload is enough.
-    pub(crate) fn is_selected_by_term(&self, term: &Node) -> bool {
-        let Some(selector) = term.get("labelSelector") else {
-            return false;
-        };
-        let elsewhere = list_at(term, &["namespaces"]).next().is_some()
-            && !list_at(term, &["namespaces"])
-                .any(|name| name.scalar().is_some_and(|name| &*name.text == self.object.namespace()));
-        !elsewhere
-            && if self.labels.is_empty() {
-                self.is_named_by(selector)
-            } else {
-                self.is_selected_by(selector)
-            }
     }
 
     /// Whether a value of a selector is the name of the workload.
@@ -467,8 +455,9 @@ impl<'a> ManifestWorkload<'a> {
 
     /// The required term by which each of its pods needs a zone of its own.
     pub(crate) fn zone_term(&self) -> Option<&'a Node> {
-        self.required_anti_affinity()
-            .find(|term| text_at(term, &["topologyKey"]).is_some_and(is_zone) && self.is_selected_by_term(term))
+        self.separating_rules()
+            .find(|rule| rule.is_exclusive() && rule.domain() == Some(PodDomain::Zone))
+            .map(|rule| rule.written)
     }
 }
 

@@ -206,6 +206,23 @@ pub(crate) struct Change {
     #[serde(flatten)]
     pub time: Time,
     pub source: &'static str,
+    /// The other objective of the row, RTO or RPO, if the change leaves it met only under a condition.
+    #[serde(skip)]
+    pub weakens: Option<&'static str>,
+}
+
+impl Change {
+    /// What a change that is enough achieves, and what remains. It completes "Setting this …".
+    pub(crate) fn describe_effect(&self) -> String {
+        let effect = match self.time.bound {
+            Bound::Unknown => "meets the objective if the steps without a known duration are short enough".to_owned(),
+            Bound::Known | Bound::Unbounded => format!("meets the objective (result: {})", self.time),
+        };
+        match self.weakens {
+            Some(other) => format!("{effect}, but the {other} is then met only under a condition"),
+            None => effect,
+        }
+    }
 }
 
 /// The values of one field with which an objective is met if no other field changes.

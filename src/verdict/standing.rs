@@ -40,7 +40,8 @@ impl Figure {
         self.standing() == Standing::HoldsIf || self.is_qualified()
     }
 
-    /// The standing that reports show. Every condition gives `PASS*`, though only unknown durations fail the run.
+    /// The standing by which reports count and colour it. Every condition counts, though only unknown durations fail
+    /// the run.
     pub(crate) fn shown_standing(&self) -> Standing {
         if self.is_conditional() {
             Standing::HoldsIf

@@ -55,7 +55,10 @@ enum TunableUnit {
     Mebibytes,
     MebibytesPerSecond,
     Schedule,
+    /// The longest gap of a schedule, as a duration.
+    ScheduleGap,
     Word(&'static str),
+    Number(u64),
     True,
 }
 
@@ -77,6 +80,12 @@ pub(crate) struct Tunable {
 /// The number of schedules with a shorter gap than this, in minutes.
 fn schedule_position(gap: u64) -> u64 {
     SCHEDULES.iter().filter(|(_, minutes)| *minutes < gap).count() as u64
+}
+
+/// The least frequent of the schedules that hagen proposes whose runs are at most `gap` apart.
+pub(crate) fn slowest_schedule_within(gap: Duration) -> Option<&'static str> {
+    let (schedule, _) = SCHEDULES.iter().rfind(|(_, minutes)| minutes * 60 <= gap.secs())?;
+    Some(schedule)
 }
 
 fn is_in_stores(at: &Path) -> bool {
@@ -127,6 +136,11 @@ impl Tunable {
         section == "postgres" && ["replication", "archiveTimeout"].contains(&key.as_str())
     }
 
+    /// Whether a lower value shortens the data loss, but leaves a restore more WAL files to fetch.
+    pub(crate) fn slows_restores(&self) -> bool {
+        matches!(self.at.steps().last(), Some(Step::Key(key)) if key == "archiveTimeout" || key == "archive_timeout")
+    }
+
     /// Chooses the values to try for an input of `step`, by the name of its field. Returns `None` if hagen cannot vary
     /// the field or cannot parse its value.
     ///
@@ -158,7 +172,13 @@ impl Tunable {
         if let Some((effort, least)) = shortest_duration(input, &field, &key) {
             let now = text.parse::<Duration>().ok()?.secs();
             let most = target.0 / 1000 + 1;
-            return Some(Self::rising(field, TunableUnit::Seconds, effort, least..=most, now));
+            // The user sets the timeout of a declared archive in PostgreSQL.
+            let unit = if key == "archiveTimeout" && is_in_stores(&field) {
+                TunableUnit::ParameterSeconds
+            } else {
+                TunableUnit::Seconds
+            };
+            return Some(Self::rising(field, unit, effort, least..=most, now));
         }
 
         let count = text.parse::<u64>().ok();
@@ -180,6 +200,8 @@ impl Tunable {
             "min" | "max" | "maxSurge" => {
                 Self::falling(field, TunableUnit::Count, Effort::Setting, 2 * count? + 8, count?)
             }
+            // Two instances leave none to spare: after one loss, a commit has no standby to wait for.
+            "members" if count == Some(1) => Self::for_switch(field, TunableUnit::Number(3)),
             "members" | "replicas" | "replicasPerShard" => {
                 Self::falling(field, TunableUnit::Count, Effort::Setting, count? + 2, count?)
             }
@@ -197,7 +219,8 @@ impl Tunable {
             // A backup of PostgreSQL more often than hourly may not end before the next one starts.
             "incremental" => Self::for_schedule(field, text, 60),
             "snapshot" => Self::for_schedule(field, text, 1),
-            "full" => Self::for_full_backup(field, text, step)?,
+            "full" => Self::for_full_backup(field, TunableUnit::Schedule, longest_gap(&Cron::new(text)), step)?,
+            "baseInterval" => Self::for_full_backup(field, TunableUnit::ScheduleGap, text.parse().ok()?, step)?,
             "replication" => Self::for_switch(field, TunableUnit::Word("synchronous")),
             "synchronous_commit" => Self::for_switch(field, TunableUnit::Word("on")),
             "failsafe" if text == "false" => Self::for_switch(field, TunableUnit::True),
@@ -258,22 +281,16 @@ impl Tunable {
     }
 
     /// The more frequent schedules for a full backup, or `None` if it already runs as often as hagen would propose.
-    fn for_full_backup(field: Path, cron: &str, step: &Term) -> Option<Self> {
+    fn for_full_backup(field: Path, unit: TunableUnit, gap: Duration, step: &Term) -> Option<Self> {
         // A full backup copies all data. So it is proposed at most daily where incremental backups can run in
         // between, and otherwise at most every three hours.
         let can_increment = step.inputs.iter().any(|input| input.field.ends_with(".incremental"));
         let least = schedule_position(if can_increment { MINUTES_PER_DAY } else { 180 });
-        let now = schedule_position(longest_gap(&Cron::new(cron)).minutes());
+        let now = schedule_position(gap.minutes());
         if now <= least {
             return None;
         }
-        Some(Self::rising(
-            field,
-            TunableUnit::Schedule,
-            Effort::Setting,
-            least..=now,
-            now,
-        ))
+        Some(Self::rising(field, unit, Effort::Setting, least..=now, now))
     }
 
     const fn amount_at(&self, position: u64) -> u64 {
@@ -287,6 +304,7 @@ impl Tunable {
     /// The value at a position.
     pub(crate) fn value_at(&self, position: u64) -> Value {
         let amount = self.amount_at(position);
+        let schedule = || SCHEDULES[(amount as usize).min(SCHEDULES.len() - 1)];
         match self.unit {
             TunableUnit::Seconds => Duration::from_secs(amount).to_string().into(),
             TunableUnit::ParameterSeconds => format!("{amount}s").into(),
@@ -294,7 +312,9 @@ impl Tunable {
             TunableUnit::Count => amount.into(),
             TunableUnit::Mebibytes => format!("{amount}MiB").into(),
             TunableUnit::MebibytesPerSecond => format!("{amount}MiB/s").into(),
-            TunableUnit::Schedule => SCHEDULES[(amount as usize).min(SCHEDULES.len() - 1)].0.into(),
+            TunableUnit::Schedule => schedule().0.into(),
+            TunableUnit::ScheduleGap => Duration::from_secs(60 * schedule().1).to_string().into(),
+            TunableUnit::Number(number) => number.into(),
             TunableUnit::Word(word) => word.into(),
             TunableUnit::True => true.into(),
         }
@@ -324,8 +344,8 @@ impl Tunable {
     /// The values from position 0 to this one.
     pub(crate) fn format_range(&self, position: u64) -> String {
         match self.unit {
-            TunableUnit::Word(_) | TunableUnit::True if position > 0 => "any value".to_owned(),
-            TunableUnit::Word(_) | TunableUnit::True => self.yaml_at(0),
+            TunableUnit::Word(_) | TunableUnit::Number(_) | TunableUnit::True if position > 0 => "any value".to_owned(),
+            TunableUnit::Word(_) | TunableUnit::Number(_) | TunableUnit::True => self.yaml_at(0),
             TunableUnit::Schedule => format!("{} or more often", self.yaml_at(position)),
             _ => format!("{} {}", if self.falls { "≥" } else { "≤" }, self.yaml_at(position)),
         }

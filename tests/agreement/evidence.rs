@@ -100,7 +100,7 @@ fn zalando_takes_settings_from_its_operator() {
         (
             "kubernetes: {pod_environment_configmap: ops/env}",
             &map,
-            "/backups/archive/maxAge",
+            "/backups/archive/archiveTimeout",
             json!("30m"),
         ),
         (

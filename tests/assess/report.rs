@@ -44,7 +44,7 @@ fn the_first_screen_qualifies_a_vendors_typical_time() {
     let shell = Shell::with_overlay(TICKETS, "objectives: {rto: 30m}");
     shell
         .run("assess b.yaml o.yaml")
-        .prints("PASS* (2 min)")
+        .prints("PASS† (2 min)")
         .prints("passes with the provider's typical times, which an incident can exceed");
 }
 
@@ -95,6 +95,7 @@ fn the_first_screen_is_short_and_names_its_caveats() {
         .run("assess b.yaml --html p.html")
         .lacks("process crash")
         .prints("discards the writes")
+        .prints("A failover does not restore redis.sessions")
         .out;
     assert!(screen.lines().count() <= 40, "{screen}");
     assert!(

@@ -120,12 +120,12 @@ fn a_certain_fault_is_announced_and_both_ways_on_work() {
         .exits(0)
         .prints("will report 1 error in the imported system (PG015)")
         .prints(&record);
-    shell.run("check b.yaml").exits(1).prints("set `archiveTimeout: 60s`");
+    shell.run("check b.yaml").exits(1).prints("set `archiveTimeout: 110s`");
 
     shell.run(&record).exits(0);
     shell.run(baseline).exits(0);
 
-    shell.edit("b.yaml", "archiveTimeout: '5m'", "archiveTimeout: 60s");
+    shell.edit("b.yaml", "archiveTimeout: '5m'", "archiveTimeout: 110s");
     shell.run(CHECK).exits(0).lacks("PG015");
 }
 

@@ -211,7 +211,7 @@ impl<'a> AccountRecovery<'a> {
             None => self.rendered_backup_effect(cluster),
         };
         match own.loss.as_ref().and_then(|loss| existing.better_backup(loss)) {
-            Some(copy) => self.restored(vec![copy.need], copy.work.into(), copy.loss.into()),
+            Some(copy) => self.restored(vec![copy.need], copy.work, copy.loss),
             None => own,
         }
     }
@@ -283,7 +283,7 @@ impl<'a> AccountRecovery<'a> {
     fn declared_effect(&self, store: &StorePart<'_>) -> Effect {
         match declared::copy_search(store, VolumeFault::Account).best_copy() {
             _ if store.cache => Effect::new(self.rebuilt.clone()),
-            Ok(copy) => self.restored(vec![copy.need], copy.work.into(), copy.loss.into()),
+            Ok(copy) => self.restored(vec![copy.need], copy.work, copy.loss),
             Err(need) => self.unrestorable(store, need),
         }
     }

@@ -2,13 +2,14 @@
 
 use super::managed;
 use super::system::SystemPart;
+use crate::assess::archive;
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::RecoveryResource::Backup;
 use crate::assess::requirement::Requirement;
 use crate::assess::survival::LostRegions;
 use crate::assess::survival::backup::{outlives_machines, passphrase_requirement, postgres_backup, redis_backup};
-use crate::assess::time::{Bound, Time};
+use crate::assess::time::Time;
 use crate::blueprint::ItemRef;
 use crate::blueprint::postgres_settings::archive_timeout;
 use crate::blueprint::raw::Destination;
@@ -40,19 +41,7 @@ pub(crate) fn archive_age(cluster: &SystemPart<'_, Postgres>) -> Derivation {
         None if cluster.is_self_hosted() => no_backup(cluster),
         Some(backup) if cluster.is_self_hosted() => {
             let (at, timeout) = archive_timeout(cluster, backup);
-            let time = if timeout.millis() == 0 {
-                Time::open_ended(Bound::Unbounded)
-            } else {
-                Time::up_to(timeout)
-            };
-            Term::new(
-                "archive",
-                "the current WAL segment is not archived yet",
-                time,
-                "archiveTimeout (X-PG-1)",
-            )
-            .with_input(&at, timeout)
-            .then(cluster.constant_term(constant::WAL_UPLOAD))
+            archive::archive_age(cluster.blueprint, &cluster.item, &at, timeout)
         }
         _ => cluster.constant_term(constant::PROVIDER_BACKUP_AGE).into(),
     }

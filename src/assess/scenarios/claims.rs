@@ -19,7 +19,7 @@ pub(super) struct VolumeRecovery {
     /// The requirements for mounting them again.
     pub needs: Vec<Requirement>,
     /// The restore of those that have a surviving backup.
-    pub restore: Option<Term>,
+    pub restore: Option<Derivation>,
     /// Whether a scratch volume is lost.
     pub starts_empty: bool,
     /// `None` if they keep no data.
@@ -58,9 +58,9 @@ impl VolumeRecovery {
     }
 
     fn add_data_volume(&mut self, source: VolumeDataSource) {
-        if source.restore.is_some() {
-            self.restore = source.restore;
-        }
+        // The volumes are restored at the same time, and the pods wait for the slowest.
+        let restores = self.restore.take().into_iter().chain(source.restore);
+        self.restore = restores.max_by_key(|restore| restore.time);
 
         let loss = source.loss.requiring([source.need.clone()]);
         self.loss = Some(self.loss.take().unwrap_or_default().in_parallel(loss));
@@ -80,9 +80,8 @@ impl VolumeRecovery {
         let mount = || Term::new("volume", "the pods get their volumes", Time::default(), "X-K8-16");
         self.restore
             .clone()
-            .unwrap_or_else(mount)
+            .unwrap_or_else(|| mount().into())
             .requiring(self.needs.clone())
-            .into()
     }
 }
 
@@ -91,9 +90,9 @@ struct VolumeDataSource {
     /// Whether the source survives the fault.
     need: Requirement,
     /// The period of writes that the source lacks.
-    loss: Term,
+    loss: Derivation,
     /// The restore or the promotion that brings the data back, if there is one.
-    restore: Option<Term>,
+    restore: Option<Derivation>,
 }
 
 /// Chooses the source of a volume's data.
@@ -104,7 +103,7 @@ struct VolumeDataSource {
 fn best_data_source(pods: &SystemPart<'_, Service>, volume: &PodVolume, fault: VolumeFault<'_>) -> VolumeDataSource {
     let original = VolumeDataSource {
         need: volume_requirement(volume, fault),
-        loss: Term::new("volume", "the data is read from its volume", Time::default(), "X-K8-16"),
+        loss: Term::new("volume", "the data is read from its volume", Time::default(), "X-K8-16").into(),
         restore: None,
     };
     if original.need.status != RequirementStatus::Lost {
@@ -154,11 +153,15 @@ fn pvc_backup_source(
     )
     .require_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
     let restore = if is_restored(volume, fault) {
-        Some(pods.constant_term(constant::VOLUME_RESTORE))
+        Some(pods.constant_term(constant::VOLUME_RESTORE).into())
     } else {
         None
     };
-    Some(VolumeDataSource { need, loss, restore })
+    Some(VolumeDataSource {
+        need,
+        loss: loss.into(),
+        restore,
+    })
 }
 
 /// The best backup or standby of the declared store that the pods run, if they run one.

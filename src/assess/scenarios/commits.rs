@@ -1,5 +1,6 @@
 //! Commit durability, leases and the missing-leader alert, for both Patroni and CloudNativePG.
 
+use super::case::Effect;
 use super::system::SystemPart;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::people::Alarm;
@@ -62,6 +63,19 @@ pub(crate) fn crash_loss(cluster: &CommitPart<'_>) -> Derivation {
     );
     term.with_input(&cluster.field_path("parameters.synchronous_commit"), value)
         .into()
+}
+
+/// Makes the data loss of a lost machine unknown. `at` is the field that turns `fsync` off.
+///
+/// A standby does not help: the instance that lost its power returns with damage that nothing shows, and a later
+/// failover may promote it.
+pub(super) fn without_fsync(effect: Effect, at: &Path) -> Effect {
+    let reason = "`fsync` is off, so the loss of a machine can corrupt the data of its instance without any sign";
+    let need = RecoveryResource::Volume.unknown(at, reason, format!("remove `{at}`"));
+    Effect {
+        loss: effect.loss.map(|loss| loss.requiring([need])),
+        ..effect
+    }
 }
 
 pub(crate) fn no_loss() -> Derivation {

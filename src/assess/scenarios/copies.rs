@@ -4,7 +4,7 @@ use super::system::SystemPart;
 use super::{backup, managed};
 use crate::assess::backup_replica::BackupReplica;
 use crate::assess::constants as constant;
-use crate::assess::derivation::{Derivation, LagWatch, Term};
+use crate::assess::derivation::{Derivation, LagWatch};
 use crate::assess::people::Alarm;
 use crate::assess::requirement::{RecoveryResource, Requirement};
 use crate::assess::restore::restore_doubts;
@@ -98,7 +98,10 @@ pub(crate) fn database_loss(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]
 
 /// The data loss of a self-hosted database's best backup. If hagen does not render that backup, its restore is
 /// returned too, because the recovery has no step for it.
-pub(super) fn surviving_backup(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]) -> (Derivation, Option<Term>) {
+pub(super) fn surviving_backup(
+    cluster: &SystemPart<'_, Postgres>,
+    lost: &[&Region],
+) -> (Derivation, Option<Derivation>) {
     let fault = VolumeFault::Regions(LostRegions::new(cluster.blueprint, lost));
     let existing = ExistingBackups::new(cluster.blueprint, cluster, fault);
     let to = cluster.spec.backup.as_ref().map_or(&[][..], |backup| &backup.to);
@@ -107,7 +110,7 @@ pub(super) fn surviving_backup(cluster: &SystemPart<'_, Postgres>, lost: &[&Regi
         None => backup::loss_off_site(cluster, to, lost, backup::archive_loss(cluster)),
     };
     match existing.better_backup(&loss) {
-        Some(copy) => (copy.loss.into(), Some(copy.work)),
+        Some(copy) => (copy.loss, Some(copy.work)),
         None => (loss, None),
     }
 }

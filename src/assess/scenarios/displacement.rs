@@ -11,6 +11,7 @@ use crate::assess::survival::neighbours::LostPlaces;
 use crate::assess::survival::placement::PodSite;
 use crate::assess::survival::volumes::{VolumeFault, volume_requirement};
 use crate::blueprint::Service;
+use crate::kubernetes::scheduling::RuleDefect;
 
 type DisplacedPart<'a> = SystemPart<'a, Service>;
 
@@ -118,6 +119,16 @@ pub(super) fn name_holder(volumes: &mut VolumeRecovery, clause: &str) {
     }
 }
 
+/// A misspelt topology key leaves the pods Pending, unless the nodes were given that label too.
+fn scheduling_doubt(pods: &DisplacedPart<'_>, site: PodSite<'_>) -> Option<Requirement> {
+    let at = site.profile.blocking_rule.as_ref()?;
+    let reason = format!(
+        "a topology spread constraint of {} has a misspelt `topologyKey`, so no pod may get a node",
+        pods.name
+    );
+    Some(RecoveryResource::Placement.unknown(at, reason, RuleDefect::AdmitsNoNode.advice()))
+}
+
 /// Adds the assumptions, and the volumes that may lie in a lost zone wherever the pods run.
 pub(super) fn add_caveats(pods: &DisplacedPart<'_>, site: PodSite<'_>, all: u64, effect: Effect) -> Effect {
     let is_placed = site.profile.places.is_some();
@@ -134,6 +145,7 @@ pub(super) fn add_caveats(pods: &DisplacedPart<'_>, site: PodSite<'_>, all: u64,
         outage: effect
             .outage
             .requiring(doubts.clone())
+            .requiring(scheduling_doubt(pods, site))
             .requiring(site.assumptions(pods.blueprint, pods, all)),
         loss: effect.loss.map(|loss| loss.requiring(doubts)),
         is_certain: effect.is_certain || (pods.spec.adopted.is_some() && site.is_exact()),

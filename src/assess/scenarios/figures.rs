@@ -40,6 +40,12 @@ impl Derivation {
         )
     }
 
+    /// The time that a target leaves to the step with this id, after the other steps.
+    pub(crate) fn room_for(&self, id: &str, target: Duration) -> Duration {
+        let others = self.worst().millis().saturating_sub(self.worst_of(id).millis());
+        Duration::from_millis(target.millis().saturating_sub(others))
+    }
+
     /// Whether the worst case misses a target.
     pub(crate) fn exceeds(&self, target: Duration) -> bool {
         self.time.bound == Bound::Unbounded || self.worst() > target

@@ -138,13 +138,14 @@ fn declared_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
 
 /// The field that stands for a store's field which `observed` lacks, with the fix in its terms.
 fn written_field(cluster: &CnpgPart<'_>, store: &DeclaredStore, need: &Requirement) -> Option<(Path, String)> {
+    let merged = cluster.blueprint.merged_cluster(cluster);
     let observed = cluster.field_path("kubernetes.observed");
     let Step::Key(key) = need.at.steps().strip_prefix(observed.steps())?.first()? else {
         return None;
     };
     Some(match key.as_str() {
         "members" => (cluster.field_path("members"), placement_fix(cluster, store)),
-        "spread" if need.status == RequirementStatus::Unknown && store.spread.zones.is_none() => {
+        "spread" if need.status == RequirementStatus::Unknown && merged.keeps_listed_hosts() => {
             let at = cluster.field_path("kubernetes.eligibleNodes");
             let fix = format!(
                 "name nodes of every zone in `spec.affinity`, and count them by zone in `{at}`; or list the zone of \
@@ -190,8 +191,16 @@ fn placement_fix(cluster: &CnpgPart<'_>, store: &DeclaredStore) -> String {
         ));
     } else if cluster.region.spec.zones.len() < wanted as usize {
         changes.push(format!("spread the instances over {wanted} zones"));
-    } else if store.spread.zones.is_none() {
+    } else if store.spread.zones.is_none() && merged.keeps_listed_hosts() {
         changes.push(format!("name one node in each zone in `{affinity}`"));
+    } else if store.spread.zone_count.is_some_and(|count| count < wanted) {
+        changes.push(format!("allow {wanted} zones in `{affinity}`"));
+    } else if let Some(defect) = merged.zone_rule_defect() {
+        let constraints = merged.block_field("spec.topologySpreadConstraints");
+        changes.push(format!(
+            "correct the rule for zones in `{constraints}`: {}",
+            defect.advice()
+        ));
     } else if merged.keeps(KeptGroup::Pods) && store.spread.zones != Some(SpreadRule::Required) {
         let is_off = merged.block.spec.at("affinity.enablePodAntiAffinity") == false;
         let switch = if is_off { "`enablePodAntiAffinity: true`, " } else { "" };

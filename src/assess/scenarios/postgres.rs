@@ -12,6 +12,7 @@ use crate::assess::derivation::{Derivation, Term};
 use crate::assess::people::Alarm;
 use crate::assess::survival::standby;
 use crate::assess::time::{Bound, Time};
+use crate::blueprint::postgres_settings::{parameter_path, parameter_value, parse_bool};
 use crate::blueprint::raw::{ConsensusKind, Replication, Watchdog};
 use crate::blueprint::service::START;
 use crate::blueprint::{Postgres, PostgresRuntime};
@@ -322,11 +323,15 @@ fn unknown_without_zones(
 
 /// The loss of machines. The primary is taken to run on one of them.
 pub(crate) fn loss_effect(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Effect {
-    match cluster.runtime() {
+    let effect = match cluster.runtime() {
         PostgresRuntime::Patroni => lost_under_patroni(cluster, hit),
         PostgresRuntime::Cnpg => merged_cluster::loss_effect(cluster, hit),
-        PostgresRuntime::External => external_failover(cluster, hit),
+        PostgresRuntime::External => return external_failover(cluster, hit),
+    };
+    if parameter_value(cluster, "fsync").and_then(parse_bool) == Some(false) {
+        return super::commits::without_fsync(effect, &parameter_path(cluster, "fsync"));
     }
+    effect
 }
 
 fn lost_under_patroni(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Effect {

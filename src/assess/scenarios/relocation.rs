@@ -92,9 +92,8 @@ pub(super) fn add_volumes(
         .chain([StepWork::RestoresVolumes]);
     if works.any(|work| recovery.find_step(&outage, &work).is_some()) {
         // That step of the procedure has the time already.
-        after.restore = after
-            .restore
-            .map(|step| Term::new(step.id, "its data is back", Time::default(), step.source));
+        let first = after.restore.and_then(|restore| restore.steps.into_iter().next());
+        after.restore = first.map(|step| Term::new(step.id, "its data is back", Time::default(), step.source).into());
     }
     effect.outage = outage.then(after.steps());
     effect.loss = match lost.regions {

@@ -10,7 +10,7 @@ use crate::assess::survival::placement::PodSite;
 use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::time::Time;
 use crate::blueprint::Service;
-use crate::blueprint::raw::{SpreadMode, WorkloadKind};
+use crate::blueprint::raw::WorkloadKind;
 use crate::path;
 use crate::plan::pod_profile::{DEFAULT_TOLERATION, PodDomain, PodProfile};
 use crate::plan::pod_volumes::{PodVolume, VolumeOrigin};
@@ -27,7 +27,7 @@ use crate::plan::pod_volumes::{PodVolume, VolumeOrigin};
 /// 1         0      8 / 3 = 2   1                   3       3, 3, 2
 /// 2         1      7 / 3 = 2   1                   4       4, 2, 2
 /// ```
-fn max_pods_in_domains(pods: u64, lost_domains: u64, domains: u64, max_skew: u64) -> u64 {
+pub(super) fn max_pods_in_domains(pods: u64, lost_domains: u64, domains: u64, max_skew: u64) -> u64 {
     let domains = domains.max(1);
     let extra_pods = lost_domains * (max_skew - 1);
     let other_pods = pods.saturating_sub(extra_pods);
@@ -43,7 +43,7 @@ fn max_pods_in_domains(pods: u64, lost_domains: u64, domains: u64, max_skew: u64
 /// scheduling constraints only fill its gaps.
 pub(super) fn remaining_pods(service: &Service, site: PodSite<'_>, pods: u64) -> u64 {
     let Some(places) = &site.profile.places else {
-        return remaining_by_spread(service, site, pods);
+        return remaining_by_spread(site, pods);
     };
     let certain_survivors = places.fewest_left(site.lost_zones, site.lost_nodes);
     if site.loses_common_volume() {
@@ -63,7 +63,7 @@ pub(super) fn remaining_pods(service: &Service, site: PodSite<'_>, pods: u64) ->
     } else {
         pods
     };
-    remaining_by_spread(service, site, pods)
+    remaining_by_spread(site, pods)
         .min(max_survivors)
         .max(certain_survivors)
 }
@@ -85,22 +85,24 @@ pub(super) fn remaining_pods(service: &Service, site: PodSite<'_>, pods: u64) ->
 /// nodes only       one zone  8           4           8 - 4 = 4
 /// neither          either    8           8           8 - 8 = 0
 /// ```
-fn remaining_by_spread(service: &Service, site: PodSite<'_>, pods: u64) -> u64 {
+fn remaining_by_spread(site: PodSite<'_>, pods: u64) -> u64 {
     let lost_zones = usable_zone_count(site) - site.live_zones().count() as u64;
 
     // A shared volume, a required pod affinity or a selector for unknown nodes can keep all pods on one node or in one
     // zone, whatever their topology spread constraints say.
-    let occupied_zones = match site.profile.common_domain() {
+    let common_domain = site.profile.common_domain();
+    let occupied_zones = match common_domain {
         Some(PodDomain::Node) => return 0,
         Some(PodDomain::Zone) if lost_zones > 0 => return 0,
         Some(PodDomain::Zone) => 1,
-        None => spread_zone_count(service, site),
+        None => spread_zone_count(site),
     };
 
     // The spread over zones allows one node to hold all pods of its zone, so each lost node counts as a whole zone.
     let affected_zones = lost_zones + site.lost_nodes;
-    let zone_limit = max_pods_in_domains(pods, affected_zones, occupied_zones, site.profile.skew(PodDomain::Zone));
-    let node_limit = max_lost_by_node_spread(service, site, pods, lost_zones);
+    let zone_skew = site.profile.separation(PodDomain::Zone).max_skew.into();
+    let zone_limit = max_pods_in_domains(pods, affected_zones, occupied_zones, zone_skew);
+    let node_limit = max_lost_by_node_spread(site, pods, lost_zones, common_domain.is_some());
 
     pods - zone_limit.min(node_limit)
 }
@@ -117,7 +119,7 @@ fn usable_node_count(site: PodSite<'_>) -> Option<u64> {
 }
 
 /// The number of zones among which the pods are divided evenly, or 1 if nothing balances them between zones.
-fn spread_zone_count(service: &Service, site: PodSite<'_>) -> u64 {
+fn spread_zone_count(site: PodSite<'_>) -> u64 {
     let zones = usable_zone_count(site);
     let nodes = usable_node_count(site);
 
@@ -126,7 +128,7 @@ fn spread_zone_count(service: &Service, site: PodSite<'_>) -> u64 {
         // `max_lost_by_node_spread` gives the loss. Otherwise the zones are assumed to be equally large.
         nodes.is_none()
     } else {
-        service.spec.spread.zone != SpreadMode::None || site.profile.is_exclusive(PodDomain::Zone)
+        site.profile.separation(PodDomain::Zone).is_counted()
     };
     if !is_spread_over_zones {
         return 1;
@@ -137,15 +139,20 @@ fn spread_zone_count(service: &Service, site: PodSite<'_>) -> u64 {
 }
 
 /// The most pods that the failure can take, given only their spread over nodes. `lost_zones` counts the lost zones
-/// among those that the pods may use.
-fn max_lost_by_node_spread(service: &Service, site: PodSite<'_>, pods: u64, lost_zones: u64) -> u64 {
+/// among those that the pods may use. `shares_zone` says that all pods may have to run in one of those zones.
+fn max_lost_by_node_spread(site: PodSite<'_>, pods: u64, lost_zones: u64, shares_zone: bool) -> u64 {
     let profile = site.profile;
-    let is_spread_over_nodes = service.spec.spread.node != SpreadMode::None || profile.is_exclusive(PodDomain::Node);
-    if !is_spread_over_nodes {
+    let separation = profile.separation(PodDomain::Node);
+    if !separation.is_counted() {
         return pods;
     }
 
-    let max_skew = profile.skew(PodDomain::Node);
+    let max_skew = separation.max_skew.into();
+    // Pods that share a zone are spread only over its nodes: 8 pods on 6 nodes in 3 zones may lose 4 with one node.
+    let nodes_of = |zone| profile.nodes_in(site.region, [zone].into_iter());
+    if shares_zone && let Some(nodes) = site.live_zones().filter_map(nodes_of).min() {
+        return max_pods_in_domains(pods, site.lost_nodes, nodes, max_skew);
+    }
     if let Some(nodes) = usable_node_count(site)
         && let Some(nodes_in_live_zones) = profile.nodes_in(site.region, site.live_zones())
     {
@@ -351,12 +358,8 @@ fn manual_deletion_time(pods: &SystemPart<'_, Service>, reason: &str) -> Derivat
 
 /// The steps that mount or restore the volumes. The description of a restore gives `holder` as its reason.
 fn volume_steps(volumes: &VolumeRecovery, holder: Option<&str>) -> Derivation {
-    let mut recovery = volumes.steps();
-    if volumes.restore.is_some()
-        && let Some(holder) = holder
-        && let Some(restore) = recovery.steps.first_mut()
-    {
-        restore.what = format!("{}, because {holder}", restore.what);
+    match holder.filter(|_| volumes.restore.is_some()) {
+        Some(holder) => volumes.steps().because(holder),
+        None => volumes.steps(),
     }
-    recovery
 }

@@ -64,7 +64,7 @@ pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad
     };
     let loss = with_retention(loss, kept);
     let effect = match ExistingBackups::new(blueprint, cluster, VolumeFault::Corruption).better_backup(&loss) {
-        Some(copy) => restore_effect(decided, copy.work.into(), copy.loss.into()),
+        Some(copy) => restore_effect(decided, copy.work, copy.loss),
         None => restore_effect(decided, work, loss),
     };
     effect.note(UNNOTICED)
@@ -73,11 +73,7 @@ pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad
 /// A restore from a backup that hagen does not render, if the database has one.
 pub(super) fn other_postgres_restore(cluster: &SystemPart<'_, Postgres>) -> Option<Effect> {
     let copy = ExistingBackups::new(cluster.blueprint, cluster, VolumeFault::Corruption).other_backup()?;
-    Some(restore_effect(
-        time_to_decide(cluster),
-        copy.work.into(),
-        copy.loss.into(),
-    ))
+    Some(restore_effect(time_to_decide(cluster), copy.work, copy.loss))
 }
 
 /// The retention matters only for backups that are made.
@@ -177,7 +173,7 @@ pub(super) fn memberless_effect(cluster: &SystemPart<'_, Postgres>, hit: Hit<'_>
         .or_else(|| backup::outlives_machines(cluster.blueprint, to));
     let loss = archive_loss(cluster).requiring(place);
     let (work, loss) = match existing.better_backup(&loss) {
-        Some(copy) => (Some(Derivation::from(copy.work)), Derivation::from(copy.loss)),
+        Some(copy) => (Some(copy.work), copy.loss),
         None => (guided::guided_time(cluster.blueprint, cluster, false), loss),
     };
     let work = work

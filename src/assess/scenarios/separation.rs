@@ -3,14 +3,15 @@
 use super::rescheduling::{has_members, remaining_pods};
 use crate::assess::survival::placement::PodSite;
 use crate::blueprint::volume_claims::VolumeAccess;
-use crate::blueprint::{Blueprint, Region, Service};
+use crate::blueprint::{Blueprint, Service};
 use crate::document::Path;
 use crate::path;
 use crate::plan::pod_profile::{PodDomain, PodProfile};
 use crate::plan::workloads;
 
-/// Whether no placement would leave more pods: a node has at most one, and a zone at most its even share.
-fn are_apart(service: &Service, profile: &PodProfile, region: &Region, domain: PodDomain, pods: u64) -> bool {
+/// Whether no placement would leave more pods: each node and each zone has at most its even share.
+fn are_apart(blueprint: &Blueprint, service: &Service, profile: &PodProfile, domain: PodDomain, pods: u64) -> bool {
+    let region = blueprint.primary();
     let intact = PodSite::intact(profile, region);
     let zones = &region.spec.zones;
     let keeps_share = |zone: &String| {
@@ -22,15 +23,17 @@ fn are_apart(service: &Service, profile: &PodProfile, region: &Region, domain: P
     };
     match domain {
         PodDomain::Node => {
-            remaining_pods(
-                service,
-                PodSite {
-                    lost_nodes: 1,
-                    ..intact
-                },
-                pods,
-            ) + 1
-                >= pods
+            let observed = blueprint.extensions().cluster.iter().flat_map(|cluster| &cluster.nodes);
+            // Without known nodes, each pod may have one of its own.
+            let share = match observed.count() {
+                0 => 1,
+                nodes => pods.div_ceil(nodes as u64),
+            };
+            let site = PodSite {
+                lost_nodes: 1,
+                ..intact
+            };
+            remaining_pods(service, site, pods) + share >= pods
         }
         PodDomain::Zone => zones.len() > 1 && zones.iter().all(keeps_share),
     }
@@ -53,7 +56,7 @@ pub(crate) fn separating_field(blueprint: &Blueprint, service: &Service, domain:
         return store.is_none().then(|| volume.field_path("accessMode"));
     }
 
-    if pods < 2 || !are_apart(service, &profile, region, domain, pods) {
+    if pods < 2 || !are_apart(blueprint, service, &profile, domain, pods) {
         let key = match domain {
             PodDomain::Node => "node",
             PodDomain::Zone => "zone",

@@ -294,6 +294,12 @@ impl<'a> System<'a> {
         entry.1.is_writer(&service.name).then(|| self.store_part(entry))
     }
 
+    /// The declared store of which this service is one of the `peers`.
+    pub(crate) fn store_with_peer(&'a self, service: &Service) -> Option<StorePart<'a>> {
+        let entry = self.blueprint.store_of_service(&service.name)?;
+        entry.1.peers.then(|| self.store_part(entry))
+    }
+
     pub(crate) fn redis(&'a self) -> impl Iterator<Item = SystemPart<'a, Redis>> {
         self.blueprint
             .redis

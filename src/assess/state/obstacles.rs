@@ -47,7 +47,9 @@ pub(super) fn find_obstacle(
     let is_exact = site.lost_nodes == 0 && profile.rules.iter().all(|rule| rule.domain == PodDomain::Zone);
     let obstacle = |limit: u64, need: Requirement| {
         let most = match need.status {
-            RequirementStatus::Lost if is_exact && profile.skew(PodDomain::Zone) == 1 => left.most.max(limit),
+            RequirementStatus::Lost if is_exact && profile.separation(PodDomain::Zone).max_skew == 1 => {
+                left.most.max(limit)
+            }
             _ => pods,
         };
         PodObstacle {

@@ -4,8 +4,7 @@ use super::{LostRegions, control_plane};
 use crate::assess::constants::PROVIDER_BACKUP_AGE;
 use crate::assess::requirement::RecoveryResource::{Backup, Secrets, Volume};
 use crate::assess::requirement::Requirement;
-use crate::blueprint::cloudnative::{ENDLESS_RETENTION, read_operator_schedule};
-use crate::blueprint::cron::schedule_gap;
+use crate::blueprint::cloudnative::ENDLESS_RETENTION;
 use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::names::stanza;
 use crate::blueprint::observed_instances::FailingPart;
@@ -15,6 +14,7 @@ use crate::blueprint::units::Duration;
 use crate::blueprint::vendor::{DAY, ManagedStore, Vendor};
 use crate::blueprint::{Blueprint, ItemRef, Postgres, Redis};
 use crate::document::Path;
+use crate::knowledge::backup_timing::{BackupTiming, ScheduleDialect};
 use crate::path;
 
 /// A parameter that overrides the archiving of a cluster with pgBackRest.
@@ -102,8 +102,8 @@ pub(crate) fn stopped_schedule(merged: MergedCluster<'_>) -> Option<Path> {
     if spec.field("suspend") == true {
         return Some(merged.block_field("scheduledBackup.spec.suspend"));
     }
-    let time = read_operator_schedule(spec.field("schedule").as_str()?)?;
-    (schedule_gap(time.as_str()) == Ok(None)).then(|| merged.block_field("scheduledBackup.spec.schedule"))
+    let timing = BackupTiming::read(spec.field("schedule").as_str()?, ScheduleDialect::CloudNativePg);
+    matches!(timing, BackupTiming::Never(_)).then(|| merged.block_field("scheduledBackup.spec.schedule"))
 }
 
 /// The reason in the `kubernetes` block why the archive cannot be restored.

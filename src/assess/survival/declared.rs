@@ -3,8 +3,10 @@
 use super::backup::retention_requirement;
 use super::lost_regions::LostRegions;
 use super::volumes::{LOCATE_CLUSTER, VolumeFault, unlocated_backup, volume_backup_requirement};
+use crate::assess::archive::{WalArchive, archive_age};
 use crate::assess::constants::{self as constant, Constant};
-use crate::assess::derivation::Term;
+use crate::assess::derivation::{Derivation, Term};
+use crate::assess::guided_steps::GuidedRestore;
 use crate::assess::requirement::RecoveryResource::{Backup, Standby};
 use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::time::{Bound, Time};
@@ -26,8 +28,8 @@ pub(crate) struct StoreCopy {
     /// The backup's name, or the standby's region.
     pub name: String,
     /// The restore or the promotion.
-    pub work: Term,
-    pub loss: Term,
+    pub work: Derivation,
+    pub loss: Derivation,
     pub need: Requirement,
 }
 
@@ -126,13 +128,14 @@ impl CopySearch<'_> {
             let age = Time::up_to(volume.claim.backup.as_ref()?.max_age?);
             copies.push(StoreCopy {
                 name: volume.field_path("backup").to_string(),
-                work: self.constant_term(constant::VOLUME_RESTORE),
+                work: self.constant_term(constant::VOLUME_RESTORE).into(),
                 loss: Term::new(
                     "volume-backup",
                     "the last backup lacks the latest writes",
                     age,
                     "X-K8-16",
-                ),
+                )
+                .into(),
                 need: volume_backup_requirement(volume, self.fault).filter(|need| !need.is_unmet())?,
             });
         }
@@ -177,26 +180,17 @@ impl CopySearch<'_> {
             constant::REGION_LAG
         });
         let what = format!("the on-call engineer promotes the standby of {name} in {region}");
+        let promotion = Term::from_field("promote", &what, &at.key("failover"), standby.failover, DECLARED);
         StoreCopy {
             name: region.to_owned(),
-            work: Term::from_field("promote", &what, &at.key("failover"), standby.failover, DECLARED).by_people(),
-            loss: stated_or(lag, &at.key("lag"), standby.lag),
+            work: promotion.by_people().into(),
+            loss: stated_or(lag, &at.key("lag"), standby.lag).into(),
             need: Standby.met(&at, format!("{name} has a standby in {region}")),
         }
     }
 
     fn backup_copy(&self, name: &str, backup: &DeclaredBackup) -> StoreCopy {
         let at = self.at.key("backups").key(name);
-        let is_home = backup
-            .region
-            .as_ref()
-            .is_none_or(|it| self.store.home_region(self.blueprint).is_called(it));
-        let is_providers_log = backup.point_in_time && is_home && self.store.vendor().is_some();
-        let age = if is_providers_log {
-            self.constant_term(constant::LOG_UPLOAD)
-        } else {
-            Term::new("backup-age", "", Time::open_ended(Bound::Unknown), DECLARED)
-        };
         let is_unread = name == UNREAD_BACKUP;
         let source = if is_unread { "its backup" } else { name };
         let subject = if is_unread {
@@ -204,18 +198,10 @@ impl CopySearch<'_> {
         } else {
             format!("the backup `{name}` of {}", self.name)
         };
-        let age = age.with_description(format!("{subject} lacks the latest writes"));
-        let work = if self.store.services.is_empty() {
-            constant::PROVIDER_RESTORE
-        } else {
-            constant::VOLUME_RESTORE
-        };
-        let work = self
-            .constant_term(work)
-            .with_description(format!("the on-call engineer restores {} from {source}", self.name));
+
         let mut need = self.backup_requirement(&subject, &at, backup);
         // Whether it is a backup at all comes before any doubt about its place.
-        let is_unproven = !backup.point_in_time && backup.max_age.or(backup.restore_time).is_none();
+        let is_unproven = !backup.point_in_time && backup.longest_age().or(backup.restore_time).is_none();
         if is_unproven && need.status != RequirementStatus::Lost {
             let reason = if is_unread {
                 format!("it is unknown whether {} has a backup", self.name)
@@ -226,9 +212,58 @@ impl CopySearch<'_> {
         }
         StoreCopy {
             name: name.to_owned(),
-            work: stated_or(work.by_people(), &at.key("restoreTime"), backup.restore_time),
-            loss: stated_or(age, &at.key("maxAge"), backup.max_age),
+            work: self.restore_time(source, &at, backup),
+            loss: self.backup_age(&subject, &at, backup),
             need,
+        }
+    }
+
+    /// The writes that a backup lacks. A stated `maxAge` takes precedence over what hagen would derive.
+    fn backup_age(&self, subject: &str, at: &Path, backup: &DeclaredBackup) -> Derivation {
+        if let Some(timeout) = backup.archive_timeout.filter(|_| backup.max_age.is_none()) {
+            return archive_age(self.blueprint, &self.item, &at.key("archiveTimeout"), timeout);
+        }
+
+        let is_home = backup
+            .region
+            .as_ref()
+            .is_none_or(|it| self.store.home_region(self.blueprint).is_called(it));
+        let is_providers_log = backup.point_in_time && is_home && self.store.vendor().is_some();
+        let age = if is_providers_log {
+            self.constant_term(constant::LOG_UPLOAD)
+        } else {
+            Term::new("backup-age", "", Time::open_ended(Bound::Unknown), DECLARED)
+        };
+        let age = age.with_description(format!("{subject} lacks the latest writes"));
+        stated_or(age, &at.key("maxAge"), backup.max_age).into()
+    }
+
+    /// The restore from a backup. A stated time takes precedence over the steps that hagen derives for an archive.
+    fn restore_time(&self, source: &str, at: &Path, backup: &DeclaredBackup) -> Derivation {
+        let usual = self.constant_term(if self.store.services.is_empty() {
+            constant::PROVIDER_RESTORE
+        } else {
+            constant::VOLUME_RESTORE
+        });
+        let usual = usual.with_description(format!("the on-call engineer restores {} from {source}", self.name));
+        let stated = stated_or(usual.by_people(), &at.key("restoreTime"), backup.restore_time);
+        if backup.unscheduled && stated.time.bound != Bound::Known {
+            let what = "all WAL since the last base backup is replayed, and no schedule takes a new one";
+            let replay = Term::new("replay", what, Time::open_ended(Bound::Unbounded), "X-PG-3");
+            return replay.with_input(&at.key("unscheduled"), true).into();
+        }
+
+        let archive = WalArchive::for_store(self.blueprint, &self.item, self.store, at, backup);
+        let Some(archive) = archive.filter(|_| stated.time.bound != Bound::Known) else {
+            return stated.into();
+        };
+
+        // As for a database under `postgres`, a restore into a new region or account has no production to protect.
+        let keeps_cluster = !matches!(self.fault, VolumeFault::Regions(_) | VolumeFault::Account);
+        if keeps_cluster && matches!(self.store.run_by, Some(RunBy::CloudnativePg | RunBy::Patroni)) {
+            GuidedRestore::for_store(self.name, self.store, archive).total_time(false)
+        } else {
+            archive.restore_time(false)
         }
     }
 
@@ -246,7 +281,7 @@ impl CopySearch<'_> {
         // If a backup expires before the next is complete, the fault may strike while none exists. For example, a
         // weekly backup that is kept for 3 days leaves 4 days without a backup.
         if let Some(retention) = backup.retention
-            && let Some(max_age) = backup.max_age
+            && let Some(max_age) = backup.longest_age()
             && retention < max_age
         {
             let reason = format!("{subject} expires after {retention:#}, but there may be {max_age:#} between backups");

@@ -4,9 +4,10 @@ use super::placement::PodSite;
 use crate::assess::counts::describe_share;
 use crate::assess::requirement::RecoveryResource::{Placement, Volume};
 use crate::assess::requirement::Requirement;
-use crate::blueprint::raw::{SpreadMode, WorkloadKind};
+use crate::blueprint::raw::WorkloadKind;
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Blueprint, Service};
+use crate::kubernetes::scheduling::{MemberSpread, PodDomain};
 use crate::path;
 use crate::plan::pod_volumes::PodVolume;
 use crate::plan::running_pods::may_lie_in;
@@ -132,17 +133,14 @@ impl<'a> PodSite<'a> {
             };
             all.push(Placement.assumed(&path!["cluster", "zonesAssumed"], assumption));
         }
-        let assumption = match if is_zone {
-            service.spec.spread.zone
-        } else {
-            service.spec.spread.node
-        } {
+        let domain = if is_zone { PodDomain::Zone } else { PodDomain::Node };
+        let assumption = match self.profile.separation(domain).strength {
             _ if pods < 2 || self.knows_places() || self.profile.kind == WorkloadKind::DaemonSet => None,
-            SpreadMode::None => {
+            MemberSpread::Together | MemberSpread::Unconstrained | MemberSpread::Unknown => {
                 Some("pods without a topology spread constraint or anti-affinity may share a zone or a node")
             }
-            SpreadMode::Soft => Some("the scheduler has spread the pods as their soft constraints prefer"),
-            SpreadMode::Hard => None,
+            MemberSpread::Preferred => Some("the scheduler has spread the pods as their soft constraints prefer"),
+            MemberSpread::Required => None,
         };
         all.extend(assumption.map(|text| Placement.assumed(&path!["services", &service.name, "spread"], text)));
         all

@@ -5,35 +5,12 @@ use std::collections::BTreeMap;
 use crate::assess::derivation::Term;
 use crate::assess::requirement::RecoveryResource::Standby;
 use crate::assess::requirement::Requirement;
-use crate::assess::time::Time;
+use crate::assess::step_times::wal_replay_time;
 use crate::blueprint::postgres_settings::{parameter_path, parameter_value, time};
 use crate::blueprint::raw::{CrossRegionMode, Strategy};
-use crate::blueprint::units::Duration;
 use crate::blueprint::vendor::Vendor;
 use crate::blueprint::{Blueprint, Postgres};
 use crate::path;
-
-/// The replay of the WAL that the primary writes in a period.
-pub(crate) fn wal_replay_time(cluster: &Postgres, period: Duration, source: &str) -> Term {
-    let data = cluster.spec.data.as_ref();
-    let at = path!["postgres", cluster.name, "data"];
-    let wal = data.and_then(|data| data.wal_per_hour);
-    let rate = data
-        .and_then(|data| data.replay_throughput)
-        .filter(|rate| rate.per_hour() > 0);
-    let millis = wal.zip(rate).map_or(0, |(wal, rate)| {
-        u128::from(wal.get()) * u128::from(period.millis()) / u128::from(rate.per_hour())
-    });
-    let longest = Time::between(0, u64::try_from(millis).unwrap_or(u64::MAX));
-    Term::new(
-        "replay",
-        format!("up to {period:#} of WAL is replayed"),
-        longest,
-        source,
-    )
-    .require_input(&at.key("walPerHour"), wal)
-    .require_input(&at.key("replayThroughput"), rate)
-}
 
 /// A delayed standby replays what it has held back before it takes writes.
 pub(crate) fn delayed_replay_time(cluster: &Postgres) -> Option<Term> {

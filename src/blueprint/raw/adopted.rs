@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{ObjectName, SpreadMode};
-use crate::kubernetes::node_selection::has_topology;
-use crate::kubernetes::selector::selects_labels;
+use crate::kubernetes::pod_group::PodGroup;
+use crate::kubernetes::scheduling::{MemberSpread, PlacementRule, PlacementRules, PodDomain, SchedulingFields};
+use crate::kubernetes::selector::NAMESPACE_NAME;
 use crate::kubernetes::tree::array_or_empty;
 
 /// The remaining fields of an existing workload. hagen then renders the workload only from these fields and the
@@ -127,23 +128,28 @@ impl JsonSchema for Fields {
     }
 }
 
-/// The strength of the anti-affinity between pods with these labels, for the topology `key`.
-pub(crate) fn anti_affinity_mode(pod: &Map<String, Value>, labels: &Value, key: &str) -> SpreadMode {
-    let selects_self = |term: &Value| has_topology(term, key) && selects_labels(&term["labelSelector"], labels);
-    let Some(rules) = pod.get("affinity").map(|entry| &entry["podAntiAffinity"]) else {
-        return SpreadMode::None;
-    };
-    if array_or_empty(&rules["requiredDuringSchedulingIgnoredDuringExecution"])
-        .iter()
-        .any(selects_self)
-    {
-        SpreadMode::Hard
-    } else if array_or_empty(&rules["preferredDuringSchedulingIgnoredDuringExecution"])
-        .iter()
-        .any(|entry| selects_self(&entry["podAffinityTerm"]))
-    {
-        SpreadMode::Soft
-    } else {
-        SpreadMode::None
+/// The placement rules in the `spec` of a pod with these labels.
+pub(crate) fn placement_rules<'a>(
+    pod: &'a Map<String, Value>,
+    labels: &Value,
+    namespace: &str,
+) -> PlacementRules<'a, Value> {
+    let field = |key: &str| pod.get(key).unwrap_or(&Value::Null);
+    // An import of several namespaces records the namespace of the pods outside the first one as a label.
+    let namespace = labels[NAMESPACE_NAME].as_str().unwrap_or(namespace);
+    let constraints = array_or_empty(field("topologySpreadConstraints"));
+    SchedulingFields::from_parts(field("nodeSelector"), field("affinity"), constraints)
+        .rules(&PodGroup::from_template(labels).in_namespace(Some(namespace)))
+}
+
+/// The strongest of these rules over `domain`, as a value of `spread`.
+pub(crate) fn spread_mode<'r, 'a: 'r>(
+    rules: impl IntoIterator<Item = &'r PlacementRule<'a, Value>>,
+    domain: PodDomain,
+) -> SpreadMode {
+    match rules.into_iter().map(|rule| rule.separation(domain).strength).max() {
+        Some(MemberSpread::Required) => SpreadMode::Hard,
+        Some(MemberSpread::Preferred) => SpreadMode::Soft,
+        Some(MemberSpread::Together | MemberSpread::Unconstrained | MemberSpread::Unknown) | None => SpreadMode::None,
     }
 }

@@ -55,6 +55,8 @@ pub(super) struct FoundCalls {
     pub unseen: BTreeMap<String, UnseenCall>,
     /// The setting that selects SQLite.
     pub embedded: Option<CallEvidence>,
+    /// Whether clients use the workload itself as a datastore, although hagen does not know its image.
+    pub has_unknown_engine: bool,
 }
 
 #[derive(Clone)]
@@ -88,5 +90,10 @@ impl FoundCalls {
 
     pub(super) fn is_empty(&self) -> bool {
         self.callees.is_empty() && self.unread.is_empty() && self.remote.is_empty() && self.embedded.is_none()
+    }
+
+    /// Whether its settings show another place for its data.
+    pub(super) fn names_backend(&self) -> bool {
+        !self.callees.is_empty() || !self.remote.is_empty() || !self.unseen.is_empty() || self.embedded.is_some()
     }
 }

@@ -20,9 +20,10 @@ use super::stores::unseen::UnseenStores;
 use crate::blueprint::ItemRef;
 use crate::knowledge::engines::KnownEngine;
 use crate::knowledge::hosts::is_reader_host;
+use crate::knowledge::image::defaults_to_sqlite;
 use crate::knowledge::placeholders::has_placeholder;
 use crate::path;
-use crate::scan::stores::servers::ServerPod;
+use crate::scan::stores::servers::{ServerPod, is_tool};
 use addresses::{qualify_host, store_identity};
 use directory::HostDirectory;
 use evidence::{CallEvidence, FoundCalls, UnseenCall};
@@ -143,6 +144,12 @@ fn settle_unseen(directory: &HostDirectory<'_>, party: &Party<'_>, found: &mut F
             .callees
             .keys()
             .any(|id| directory.parties.all[*id].store.is_some());
+    // A setting that was not read may name a database server.
+    let image = str_or_empty(&workload.pod["containers"][0]["image"]);
+    if !calls_store && found.unread.is_empty() && defaults_to_sqlite(image) {
+        let evidence = CallEvidence::in_workload("image, which keeps its data in SQLite by default".to_owned());
+        found.embedded.get_or_insert(evidence);
+    }
     if !calls_store && ServerPod::delegates_data(pod, &directory.objects.finder(), &workload.pod["containers"][0]) {
         let evidence = CallEvidence::in_workload("the storage in its configuration".to_owned());
         found.unseen.insert(
@@ -155,7 +162,7 @@ fn settle_unseen(directory: &HostDirectory<'_>, party: &Party<'_>, found: &mut F
     }
 }
 
-/// Lists the workloads that are called like a store, but that hagen would judge as stateless.
+/// Marks the workloads that are called like a store, but that hagen would take for stateless.
 fn flag_unknown_engines(directory: &HostDirectory<'_>, calls: &mut [FoundCalls]) {
     let called = BTreeSet::from_iter(calls.iter().flat_map(|found| &found.called_as_store).copied());
     for id in called {
@@ -165,12 +172,10 @@ fn flag_unknown_engines(directory: &HostDirectory<'_>, calls: &mut [FoundCalls])
         // Memcached keeps nothing, so the catalog has no row for it.
         let is_known = party.store.is_some() || KnownEngine::from_image(image).is_some() || image.contains("memcached");
         let has_volume = workload.pod_in(directory.objects).lasting_volumes().count() > 0;
-        // A pooler or a proxy names the store behind it.
-        if !is_known && !has_volume && calls[id].is_empty() {
-            let text = "clients connect to it as to a datastore, but it has no volume; add its image to `engines` \
-                        with `--catalog`";
-            calls[id].unread.insert(party.name.to_owned(), text.to_owned());
-        }
+        // A pooler or a proxy names the store behind it, possibly in settings that were not read.
+        let container = &workload.pod["containers"][0];
+        let may_pass_on = calls[id].names_backend() || (is_tool(container) && !calls[id].unread.is_empty());
+        calls[id].has_unknown_engine = !is_known && !has_volume && !may_pass_on;
     }
 }
 
@@ -203,6 +208,11 @@ fn write_needs(
     if let Some(evidence) = found.embedded.take() {
         let origin = evidence.into_origin(&draft.services[service]);
         stores.add_embedded(draft, service, origin);
+    }
+    if found.has_unknown_engine && !stores.answered.contains(service) {
+        let evidence = CallEvidence::in_workload("image, which clients use as a datastore".to_owned());
+        let name = stores.add_unknown_engine(draft, service);
+        needs.push((ItemRef::Store(&name).to_string(), evidence));
     }
     found.unseen.retain(|_, _| !stores.answered.contains(service));
     // A store is named after its first host, which should be the writer's.

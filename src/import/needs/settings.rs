@@ -136,7 +136,7 @@ impl<'a> SettingsReader<'a> {
             match self.directory.resolve(&mention) {
                 Ok(callees) => {
                     callees.iter().for_each(|callee| found.add_callee(*callee, evidence));
-                    if mention.is_store && mention.is_certain {
+                    if mention.is_store_itself && mention.is_certain {
                         found.called_as_store.extend(callees.iter());
                     }
                 }

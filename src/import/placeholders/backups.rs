@@ -128,6 +128,8 @@ fn doubt_backup(objects: &NamespaceObjects<'_>, origins: &mut Origins, at: &Path
 
     if let Some(field) = cause.or_else(|| fields.iter().find(|field| field.lies_in(EXISTENCE))) {
         backup.max_age = None;
+        backup.archive_timeout = None;
+        backup.base_interval = None;
         backup.retention = None;
         backup.point_in_time = false;
         origins.add(at.key("maxAge"), field.origin());

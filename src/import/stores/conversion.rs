@@ -1,13 +1,16 @@
 //! Turns the settings that operators and providers share into an entry of `stores`.
 
 use super::vendors::{vendor_field, vendor_fields};
-pub(super) use crate::blueprint::declared_stores::spread_rule;
-use crate::blueprint::declared_stores::{DeclaredStore, FailoverMode, ReplicationMode, RunBy, SpreadRule, StoreSpread};
+use crate::blueprint::declared_stores::{
+    DeclaredStore, FailoverMode, ReplicationMode, RunBy, SpreadRule, StoreSpread, spread_rule,
+};
+use crate::blueprint::postgres_settings::parse_bool;
 use crate::blueprint::units::Duration;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::origins::Origin;
 use crate::knowledge::catalog::rows::RowReplication;
 use crate::knowledge::redis_clients::AdvisedTopology;
+use crate::kubernetes::scheduling::RuleDefect;
 use crate::path;
 use crate::scan::stores::model::{
     DataStore, ManagedService, StoreDuty, StoreEngine, StorePodRole, StoreReplication, StoreRunner,
@@ -32,13 +35,17 @@ impl<'a> StoreConversion<'a> {
             StoreEngine::Redis => Some("redis"),
             StoreEngine::Other => None,
         };
-        let [nodes, zones] = [store.over_nodes, store.over_zones].map(|it| it.map(|it| spread_rule(it.value)));
+        let [nodes, zones] = [store.over_nodes, store.over_zones].map(|it| spread_rule(it?.value));
         let spec = DeclaredStore {
             engine: engine.map(str::to_owned),
             run_by: run_by(store),
             members: store.members.map(|it| it.value.clamp(1, MAX_COUNT)),
             shards: store.shards.map(|it| it.value.clamp(1, MAX_COUNT)),
-            spread: StoreSpread { nodes, zones },
+            spread: StoreSpread {
+                nodes,
+                zones,
+                ..store.spread.map(StoreSpread::from).unwrap_or_default()
+            },
             ..DeclaredStore::default()
         };
         let mut own = Self {
@@ -69,6 +76,7 @@ impl<'a> StoreConversion<'a> {
         if let Some((_, field, advice)) = vendor_field(store, "replication") {
             own.advise("lag", field, advice);
         }
+        own.advise_on_zone_rule();
         own.convert_replication();
         own.convert_switches();
         own
@@ -103,6 +111,35 @@ impl<'a> StoreConversion<'a> {
     pub(super) fn stop_failover(&mut self, origin: Origin) {
         self.spec.failover.mode = Some(FailoverMode::Manual);
         self.origins.push(("failover.mode".to_owned(), origin));
+    }
+
+    /// A rule that is there already needs a correction, and not a second rule beside it.
+    pub(super) fn advise_on_zone_rule(&mut self) {
+        let defect = self.store.zone_rule_defect;
+        if defect.is_some_and(|defect| defect.value == RuleDefect::AdmitsNoNode) {
+            let doubt = "a topology spread constraint has a misspelt `topologyKey`, so no pod may get a node";
+            if !self.spec.unread.iter().any(|known| known == doubt) {
+                self.spec.unread.push(doubt.to_owned());
+            }
+        }
+
+        let spread = self.spec.spread;
+        let has_own_zones = spread.zones == Some(SpreadRule::Required)
+            && spread.zone_skew.is_none()
+            && self.spec.members.is_some_and(|count| count == 3);
+        let origin = if let Some(defect) = defect {
+            self.origin(defect.field).at(defect.span).advice(defect.value.advice())
+        } else if self.spec.spread.zone_count == Some(2) {
+            self.origin("").advice("let its node affinity allow three zones")
+        } else if has_own_zones {
+            // No rule could do more, so there is nothing to advise.
+            self.origin("")
+        } else {
+            return;
+        };
+        for path in ["spread", "spread.zones"] {
+            self.origins.push((path.to_owned(), origin.clone()));
+        }
     }
 
     fn convert_replication(&mut self) {
@@ -146,6 +183,14 @@ impl<'a> StoreConversion<'a> {
                     .at(at.span)
                     .advice("remove this setting to start the datastore"),
             );
+        }
+        if let Some(at) = store
+            .parameter("fsync")
+            .filter(|at| parse_bool(at.value) == Some(false))
+        {
+            self.spec.fsync_off = true;
+            let origin = self.origin(at.field).at(at.span).advice("remove this parameter");
+            self.origins.push(("fsyncOff".to_owned(), origin));
         }
         if let Some(at) = store.switch(StoreDuty::Failover) {
             self.stop_failover(self.origin(at.field).at(at.span).advice("turn on automatic failover"));

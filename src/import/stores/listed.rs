@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::conversion::{MAX_COUNT, StoreConversion, replication_mode, spread_rule};
+use super::conversion::{MAX_COUNT, StoreConversion, replication_mode};
 use super::operated::{count_ready, place_in_pinned_zone, set_volume};
 use super::pod_groups::LabelledItems;
 use crate::blueprint::declared_stores::{
@@ -89,6 +89,7 @@ fn add_advice(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) {
     advise_at(conversion, "spread", store.over_zones, apart);
     advise_at(conversion, "spread.zones", store.over_zones, apart);
     advise_at(conversion, "spread.nodes", store.over_nodes, apart);
+    conversion.advise_on_zone_rule();
     advise_at(conversion, "volume", store.volume, CLAIM);
     advise_at(
         conversion,
@@ -177,16 +178,12 @@ fn add_proxy(conversion: &mut StoreConversion<'_>) {
     if let Some(count) = proxy.count.filter(|count| count.value == 0) {
         return conversion.stop(conversion.origin(count.field).advice("raise it above 0"));
     }
-    let [nodes, zones] = proxy
-        .spread
-        .map(|rules| rules.map(spread_rule).map(Some))
-        .unwrap_or_default();
     let members = proxy.count.map(|count| count.value.min(MAX_COUNT));
     let helper = StoreHelper {
         role: HelperRole::Proxy,
         members,
         places: Vec::new(),
-        spread: StoreSpread { nodes, zones },
+        spread: proxy.spread.map(StoreSpread::from).unwrap_or_default(),
     };
     conversion.spec.helpers.insert(Name::new("proxy"), helper);
     advise_at(

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
+use super::ArchiveFaults;
 use super::conversion::{MAX_COUNT, StoreConversion};
 use super::operated_backups::{add_backups, find_backed_up};
 use super::operated_helpers::HelperSources;
@@ -21,7 +22,12 @@ use crate::scan::Kind;
 use crate::scan::objects::{node_at, text_at};
 use crate::scan::stores::model::{DataStore, MemberSpread, StoreDuty, StorePodRole, StoreRunner, StoreVolume};
 
-pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'_>], draft: &mut Draft<'_>) {
+pub(super) fn import_operated(
+    objects: &NamespaceObjects<'_>,
+    all: &[DataStore<'_>],
+    faults: &ArchiveFaults<'_>,
+    draft: &mut Draft<'_>,
+) {
     // Of several definitions, the last counts.
     let by_name = all.iter().filter_map(|store| {
         let object = store.object?;
@@ -58,7 +64,7 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
         set_volume(&mut own, objects, &[storage_class(store, object)], &members);
         set_failover(&mut own);
         helpers.add_helpers(&mut own);
-        add_backups(&mut own, objects, draft, backed_up.contains(name));
+        add_backups(&mut own, objects, draft, faults, backed_up.contains(name));
         if store.is_standby {
             own.spec
                 .unread
@@ -70,6 +76,10 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
             object: Some(name.to_owned()),
             hosts: store.services.iter().map(|service| service.name.clone()).collect(),
             secrets: store.secrets.clone(),
+            shares_archive: store
+                .archives
+                .iter()
+                .any(|site| faults.other_writer(store, site).is_some()),
             storage_classes: vec![storage_class(store, object).map(str::to_owned)],
             pod_labels: labels
                 .filter_map(|(key, value)| Some(((*key).to_owned(), value.clone()?)))

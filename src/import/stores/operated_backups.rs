@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::ArchiveFaults;
 use super::conversion::{StoreConversion, whole_days};
 use super::object_store::locate_endpoint;
-use crate::blueprint::cron::schedule_gap;
 use crate::blueprint::declared_stores::{DeclaredBackup, UNREAD_BACKUP};
 use crate::blueprint::raw::Name;
 use crate::blueprint::units::Duration;
@@ -14,10 +14,11 @@ use crate::import::draft::Draft;
 use crate::import::naming::{is_name, unique_name};
 use crate::import::objects::{NamespaceObjects, array_or_empty};
 use crate::import::origins::Origin;
+use crate::knowledge::backup_timing::BackupTiming;
 use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::quantities::postgres_time;
 use crate::scan::stores::model::{
-    BackupForm, BackupRetention, BackupSite, DataStore, StoreBackup, StoreDuty, StoreRunner,
+    BackupForm, BackupRetention, BackupSite, DataStore, Stated, StoreBackup, StoreDuty, StoreRunner,
 };
 
 /// The retention of backups that never expire.
@@ -55,57 +56,38 @@ pub(super) fn add_backups(
     own: &mut StoreConversion<'_>,
     objects: &NamespaceObjects<'_>,
     draft: &Draft<'_>,
+    faults: &ArchiveFaults<'_>,
     has_completed: bool,
 ) {
     let store = own.store;
     let status = &objects.find(store.object.map_or("", |object| object.kind()), store.name)["status"];
     for (at, site) in store.archives.iter().enumerate() {
-        let mut backup = DeclaredBackup {
-            max_age: archive_delay(store),
-            point_in_time: true,
-            retention: kept_time(store, site),
-            region: site.region.filter(|region| is_name(region)).map(str::to_owned),
-            ..DeclaredBackup::default()
-        };
-        if let Some(endpoint) = site.endpoint {
-            locate_endpoint(objects, draft, endpoint, &mut backup);
-        } else if site.is_local {
-            let claim = site.repository.map(|repository| format!("{}-{repository}", store.name));
-            backup.claim = claim.filter(|claim| objects.find("PersistentVolumeClaim", claim).is_object());
-            backup.in_cluster = backup.claim.is_none();
+        // A status that reports the archiving as working shows that the ObjectStore exists outside the sources.
+        let missing = faults.missing_object_store(objects.namespace, store, site);
+        if let Some(name) = missing.filter(|_| !has_condition(status, "ContinuousArchiving", "True")) {
+            add_unresolved_archive(own, name);
+            continue;
         }
+
         // Crunchy's operator takes one backup by itself (F-PG-202).
         let has_first = store.runner == StoreRunner::Crunchy && at == 0 && !is_false(status, "PGBackRestReplicaCreate");
         let mut fault = base_fault(own, site, status);
-        if let Some((why, _)) = fault.take_if(|_| has_completed || has_first) {
+        let unscheduled = fault.take_if(|_| has_completed || has_first);
+        if let Some((why, _)) = &unscheduled {
             own.assume(&format!(
                 "a restore can replay the whole log since an old base backup, because {why}"
             ));
         }
-        let fault = archiving_fault(own, site, status).or(fault);
-        let mut origin = site_origin(own, site, site.repository.unwrap_or("")).at(site.span);
-        origin.last_success = last_base_backup(objects, store.name, status).map(|at| objects.cluster.time_since(at));
-        let is_local = backup.in_cluster || backup.claim.is_some();
-        let path = insert_backup(own, site.repository.unwrap_or("archive"), backup, origin.clone(), fault);
-        own.advise(
-            &format!("{path}.maxAge"),
-            timeout_field(store),
-            "set a shorter time, such as `60s`",
-        );
-        for field in ["claim", "inCluster", "region", "isolated"]
-            .into_iter()
-            .filter(|_| is_local)
+        let fault = archiving_fault(own, site, status)
+            .or_else(|| sharing_fault(own, site, faults))
+            .or(fault);
+        let name = add_archive(own, objects, draft, site, status, fault);
+        if let Some((_, origin)) = unscheduled
+            && let Some(backup) = own.spec.backups.get_mut(name.as_str())
         {
-            own.origins.push((
-                format!("{path}.{field}"),
-                origin.clone().advice("use a bucket outside the cluster"),
-            ));
-        }
-        if let Some(at) = site.retention {
-            let origin = site_origin(own, site, at.field)
-                .at(at.span)
-                .advice("keep the backups longer");
-            own.origins.push((format!("{path}.retention"), origin));
+            // A schedule whose last run failed still bounds the WAL, once it works again.
+            backup.unscheduled = backup.base_interval.is_none() && !may_hide_schedule(objects, store.name, status);
+            own.origins.push((format!("backups.{name}.unscheduled"), origin));
         }
     }
     if store.may_hide_archive {
@@ -134,6 +116,95 @@ pub(super) fn add_backups(
             origin.advice("run the backup more often, or turn on continuous archiving"),
         ));
     }
+}
+
+/// Whether base backups may have a schedule that the sources lack, as in a dump of the Cluster alone.
+fn may_hide_schedule(objects: &NamespaceObjects<'_>, name: &str, status: &Value) -> bool {
+    // A weekly schedule, with a day for the backup itself.
+    const RECENT_DAYS: u32 = 8;
+    let age = last_base_backup(objects, name, status).map(|at| objects.cluster.time_since(at));
+    let is_unlisted = objects
+        .cluster
+        .unlisted
+        .iter()
+        .any(|(_, kind)| *kind == "ScheduledBackup");
+    is_unlisted || age.is_some_and(|age| age <= whole_days(RECENT_DAYS))
+}
+
+/// Returns the name of the new entry.
+fn add_archive(
+    own: &mut StoreConversion<'_>,
+    objects: &NamespaceObjects<'_>,
+    draft: &Draft<'_>,
+    site: &BackupSite<'_>,
+    status: &Value,
+    fault: Option<BackupFault>,
+) -> String {
+    let store = own.store;
+    let base = most_frequent_base(store, site);
+    let mut backup = DeclaredBackup {
+        point_in_time: true,
+        archive_timeout: archive_delay(store),
+        base_interval: base.map(|(_, gap)| gap),
+        retention: kept_time(store, site),
+        region: site.region.filter(|region| is_name(region)).map(str::to_owned),
+        ..DeclaredBackup::default()
+    };
+    if let Some(endpoint) = site.endpoint {
+        locate_endpoint(objects, draft, endpoint, &mut backup);
+    } else if site.is_local {
+        let claim = site.repository.map(|repository| format!("{}-{repository}", store.name));
+        backup.claim = claim.filter(|claim| objects.find("PersistentVolumeClaim", claim).is_object());
+        backup.in_cluster = backup.claim.is_none();
+    }
+
+    let mut origin = site_origin(own, site, site.repository.unwrap_or("")).at(site.span);
+    origin.last_success = last_base_backup(objects, store.name, status).map(|at| objects.cluster.time_since(at));
+    let is_local = backup.in_cluster || backup.claim.is_some();
+    let path = insert_backup(own, site.repository.unwrap_or("archive"), backup, origin.clone(), fault);
+
+    let timeout = own.origin(timeout_field(store));
+    let shorten = "set `archive_timeout` 10 s below the RPO (a restore then fetches more WAL files, and may need more \
+                   frequent base backups)";
+    own.origins.push((
+        format!("{path}.archiveTimeout"),
+        timeout.clone().advice_on_value(shorten),
+    ));
+    // Without a readable timeout, the data loss is unknown for want of this field.
+    own.origins.push((
+        format!("{path}.maxAge"),
+        timeout.advice("set `archive_timeout` 10 s below the RPO"),
+    ));
+    if let Some((scheduled, _)) = base {
+        let field = scheduled.timing().map_or("", |at| at.field);
+        let advice = "take base backups at shorter intervals, so that a restore fetches less WAL";
+        let origin = schedule_origin(own, scheduled, field).advice_on_value(advice);
+        own.origins.push((format!("{path}.baseInterval"), origin));
+    }
+    if is_local {
+        for field in ["claim", "inCluster", "region", "isolated"] {
+            let origin = origin.clone().advice("use a bucket outside the cluster");
+            own.origins.push((format!("{path}.{field}"), origin));
+        }
+    }
+    if let Some(at) = site.retention {
+        let origin = site_origin(own, site, at.field)
+            .at(at.span)
+            .advice("keep the backups longer");
+        own.origins.push((format!("{path}.retention"), origin));
+    }
+    path.trim_start_matches("backups.").to_owned()
+}
+
+/// Adds an archive of which it is unknown whether it exists. `name` is that of its ObjectStore.
+fn add_unresolved_archive(own: &mut StoreConversion<'_>, name: Stated<&str>) {
+    let advice = format!(
+        "the sources have no ObjectStore `{}` in its namespace, so correct that name or add the object",
+        name.value.escape_debug()
+    );
+    let origin = own.origin("spec.plugins").at(name.span).advice(advice);
+    let path = insert_backup(own, "archive", DeclaredBackup::default(), origin.clone(), None);
+    own.origins.push((format!("{path}.maxAge"), origin));
 }
 
 /// The end of the newest base backup that CloudNativePG or Crunchy's operator reports.
@@ -182,10 +253,23 @@ fn schedule_origin(own: &StoreConversion<'_>, backup: &StoreBackup<'_>, field: &
     )
 }
 
-fn is_false(status: &Value, condition: &str) -> bool {
+fn has_condition(status: &Value, condition: &str, value: &str) -> bool {
     array_or_empty(&status["conditions"])
         .iter()
-        .any(|it| it["type"] == condition && it["status"] == "False")
+        .any(|it| it["type"] == condition && it["status"] == value)
+}
+
+fn is_false(status: &Value, condition: &str) -> bool {
+    has_condition(status, condition, "False")
+}
+
+/// Of two clusters with one archive, one cannot archive or overwrites the WAL of the other.
+fn sharing_fault(own: &StoreConversion<'_>, site: &BackupSite<'_>, faults: &ArchiveFaults<'_>) -> Option<BackupFault> {
+    let other = faults.other_writer(own.store, site)?;
+    let origin = site_origin(own, site, "")
+        .at(site.span)
+        .advice("give each cluster its own path or server name, and take a new backup");
+    Some((format!("another cluster, {other}, writes to the same archive"), origin))
 }
 
 fn archiving_fault(own: &StoreConversion<'_>, site: &BackupSite<'_>, status: &Value) -> Option<BackupFault> {
@@ -219,7 +303,7 @@ fn schedule_fault(own: &StoreConversion<'_>, backup: &StoreBackup<'_>, status: &
             at.field,
             "name a method that the Cluster has",
         )
-    } else if let Some(at) = backup.schedule.filter(|at| schedule_gap(at.value) == Ok(None)) {
+    } else if let Some(at) = backup.timing().filter(|at| matches!(at.value, BackupTiming::Never(_))) {
         fault("its schedule never fires", at.field, "schedule it for every day")
     } else if is_false(status, "LastBackupSucceeded") && !is_backing_up(status) {
         let origin = own
@@ -266,10 +350,20 @@ fn base_fault(own: &StoreConversion<'_>, site: &BackupSite<'_>, status: &Value) 
 
 /// Zalando's base backups and dumps are daily by default (F-PG-201).
 fn interval(store: &DataStore<'_>, backup: &StoreBackup<'_>) -> Option<Duration> {
-    match backup.schedule {
-        Some(schedule) => schedule_gap(schedule.value).ok().flatten(),
-        None => (store.runner == StoreRunner::Zalando).then(|| whole_days(1)),
+    match backup.timing() {
+        Some(timing) => timing.value.longest_gap(),
+        None => (store.runner == StoreRunner::Zalando && backup.schedule.is_none()).then(|| whole_days(1)),
     }
+}
+
+/// The working schedule that leaves a restore the least WAL to replay, with its longest gap.
+fn most_frequent_base<'s>(store: &'s DataStore<'s>, site: &BackupSite<'_>) -> Option<(&'s StoreBackup<'s>, Duration)> {
+    let working = base_backups(store, site)
+        .into_iter()
+        .filter(|backup| backup.suspended.is_none() && backup.lacks.is_none());
+    working
+        .filter_map(|backup| Some((backup, interval(store, backup)?)))
+        .min_by_key(|(_, gap)| *gap)
 }
 
 /// The longest wait of a commit for the archive. The defaults are F-PG-02, F-PG-201 and F-PG-202.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::conversion::{MAX_COUNT, StoreConversion, spread_rule};
+use super::conversion::{MAX_COUNT, StoreConversion};
 use super::mentions::find_mentioned;
 use super::pod_groups::LabelledItems;
 use crate::blueprint::declared_stores::{HelperRole, StoreHelper, StoreSpread};
@@ -107,12 +107,7 @@ impl<'a> HelperSources<'a> {
     fn read_group(&self, own: &StoreConversion<'_>, role: HelperRole, group: &StorePods<'_>) -> (StoreHelper, Origin) {
         let pods = self.pods.of_group(own.store.runner, group);
         let mut helper = self.count_pods(role, group.count.map(|count| count.value), &pods);
-        if let Some([nodes, zones]) = group.spread {
-            helper.spread = StoreSpread {
-                nodes: Some(spread_rule(nodes)),
-                zones: Some(spread_rule(zones)),
-            };
-        }
+        helper.spread = group.spread.map(StoreSpread::from).unwrap_or_default();
         let field = group.count.map_or("", |count| count.field);
         (
             helper,

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use crate::import::objects::str_or_empty;
+use crate::kubernetes::selector::selects_labels;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::stores::model::{StorePodRole, StorePods, StoreRunner};
 
 const CRUNCHY_CLUSTER: &str = "postgres-operator.crunchydata.com/cluster";
@@ -45,10 +47,10 @@ pub(super) fn is_primary(labels: &Value) -> bool {
 }
 
 /// Pods or workloads with their labels, by each label.
-pub(super) struct LabelledItems<'a, T>(BTreeMap<(&'a str, &'a str), Vec<(&'a Value, T)>>);
+pub(in crate::import) struct LabelledItems<'a, T>(BTreeMap<(&'a str, &'a str), Vec<(&'a Value, T)>>);
 
 impl<'a, T: Copy> LabelledItems<'a, T> {
-    pub(super) fn new(items: impl Iterator<Item = (&'a Value, T)>) -> Self {
+    pub(in crate::import) fn new(items: impl Iterator<Item = (&'a Value, T)>) -> Self {
         let mut index: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (labels, item) in items {
             for (key, value) in labels.as_object().into_iter().flatten() {
@@ -71,6 +73,14 @@ impl<'a, T: Copy> LabelledItems<'a, T> {
             .filter(|(labels, _)| wanted.iter().all(|(key, value)| labels[key] == *value))
             .map(|(_, item)| *item)
             .collect()
+    }
+
+    /// The items that a selector matches. Only a selector with `matchLabels` is looked up.
+    pub(in crate::import) fn selected_by<'s>(&'s self, selector: &'s Value) -> impl Iterator<Item = (&'a Value, T)> {
+        let labels = selector["matchLabels"].entries();
+        let lists = labels.filter_map(|(key, value)| self.0.get(&(key, str_or_empty(value))));
+        let rarest = lists.min_by_key(|list| list.len()).into_iter().flatten();
+        rarest.filter(|(labels, _)| selects_labels(selector, *labels)).copied()
     }
 
     pub(super) fn of_group(&self, runner: StoreRunner, group: &StorePods<'_>) -> Vec<T> {

@@ -163,6 +163,29 @@ impl<'a> UnseenStores<'a> {
         name
     }
 
+    /// Returns the name of the store that stands for the data of a workload with an unknown image and no volume.
+    pub(in crate::import) fn add_unknown_engine(&mut self, draft: &mut Draft<'_>, service: &str) -> String {
+        let name = self.take_name(&format!("{service}-data"));
+        let workload = &draft.services[service];
+        let origin = Origin::new(&workload.kind, &workload.name, "spec.template.spec.containers[0].image");
+        let note = format!(
+            "Clients use {service} as a datastore, but it has no volume and hagen does not know its image. If it \
+             keeps no data, remove this entry and the `needs` of {service} that name it."
+        );
+        let entry = ImportedStore {
+            name: name.clone(),
+            notes: vec![note],
+            ..ImportedStore::default()
+        };
+        let remedy = format!(
+            "clients use {service} as a datastore, but it has no volume. If it keeps no data, set \
+             `services.{service}.adopted.unread: []` in an overlay. Otherwise give it a PVC, and add its image to \
+             `engines` with `--catalog`"
+        );
+        add_unknown(draft, entry, origin, &remedy);
+        name
+    }
+
     /// Adds the SQLite database of a workload that has no lasting volume.
     pub(in crate::import) fn add_embedded(&mut self, draft: &mut Draft<'_>, service: &str, origin: Origin) {
         let name = self.take_name(service);

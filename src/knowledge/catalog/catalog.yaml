@@ -12,7 +12,7 @@ operators:
     affinity: spec.pxc.affinity.advanced
     spread: spec.pxc.topologySpreadConstraints
     nodeSelector: spec.pxc.nodeSelector
-    defaults: {requiredApart: kubernetes.io/hostname}
+    defaults: {requiredApart: kubernetes.io/hostname, spreadSelector: true}
     proxy:
       enabled: [spec.haproxy.enabled, spec.proxysql.enabled]
       members: [spec.haproxy.size, spec.proxysql.size]
@@ -48,7 +48,7 @@ operators:
     affinity: affinity.advanced
     spread: topologySpreadConstraints
     nodeSelector: nodeSelector
-    defaults: {requiredApart: kubernetes.io/hostname}
+    defaults: {requiredApart: kubernetes.io/hostname, spreadSelector: true}
     proxy:
       enabled: spec.sharding.enabled
       members: spec.sharding.mongos.size

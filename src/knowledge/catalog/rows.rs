@@ -103,6 +103,8 @@ pub(crate) struct OperatorDefaults {
     pub required_apart: Option<String>,
     pub preferred_apart: Option<String>,
     pub preferred_spread: Option<String>,
+    /// Whether a topology spread constraint without a selector gets the labels of its pods.
+    pub spread_selector: bool,
 }
 
 /// The proxies of a store. The paths at one position of the lists belong to the same proxy.

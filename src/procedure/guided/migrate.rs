@@ -5,7 +5,7 @@ use super::scope::{MigrationScope, list_clients};
 use super::script::{GuidedScript, MIGRATE_SCRIPT};
 use crate::assess::Estimate;
 use crate::assess::derivation::Term;
-use crate::assess::region::{copy_time, pod_start_time};
+use crate::assess::step_times::{copy_time, pod_start_time};
 use crate::assess::survival::readiness::start_step;
 use crate::assess::time::{Bound, Time};
 use crate::procedure::apply::StageObjects;

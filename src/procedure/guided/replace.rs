@@ -3,7 +3,8 @@
 use super::callers::dependent_workloads;
 use super::steps::{RestoreSteps, has_fact, is_database_gone, script_command};
 use crate::assess::Estimate;
-use crate::assess::guided::{RestoreWork, needs_standby};
+use crate::assess::guided::needs_standby;
+use crate::assess::guided_steps::RestoreWork;
 use crate::blueprint::{Postgres, names};
 use crate::procedure::call::{Expect, StepCheck};
 use crate::procedure::database::SiteDatabase;

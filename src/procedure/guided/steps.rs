@@ -1,7 +1,8 @@
 //! Builds the steps that call the restore script.
 
 use super::script::GuidedScript;
-use crate::assess::guided::{RestoreWork, work_time};
+use crate::assess::guided::work_time;
+use crate::assess::guided_steps::RestoreWork;
 use crate::blueprint::names;
 use crate::procedure::builder::ProcedureBuilder;
 use crate::procedure::call::{CommandCall, StepCheck};
@@ -45,7 +46,7 @@ impl RestoreSteps<'_, '_> {
 
     /// Adds a step with the time that the assessment has for it.
     pub(super) fn add_timed(&mut self, work: RestoreWork, step: RecoveryStep) {
-        let time = work_time(self.here.blueprint, self.here.cluster, work, false);
+        let time = work_time(self.here.blueprint, self.here.cluster, work);
         self.builder.add_step(step.with_estimate(time.clone().into()));
         if let Some(added) = self.builder.steps.last_mut() {
             added.expected = time.into();

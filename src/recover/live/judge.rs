@@ -317,7 +317,9 @@ fn check_epoch_range(stdout: &str, low: u32, high: u32) -> CheckResult {
 /// `node_zones` has a node and its zone.
 fn check_zone_count(pod_nodes: &str, node_zones: &str, minimum: usize) -> CheckResult {
     let zones: BTreeMap<&str, &str> = node_zones.lines().filter_map(|line| line.split_once(' ')).collect();
-    let used: BTreeSet<_> = trimmed_lines(pod_nodes).filter_map(|node| zones.get(node)).collect();
+    // A node without the label has an empty zone, which is no zone of its own.
+    let named = trimmed_lines(pod_nodes).filter_map(|node| zones.get(node));
+    let used: BTreeSet<_> = named.map(|zone| zone.trim()).filter(|zone| !zone.is_empty()).collect();
     pass_if(used.len() >= minimum, format!("the number of zones is {}", used.len()))
 }
 

@@ -15,6 +15,7 @@ use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::blueprint::raw::{self, Adopted, SpreadMode, WorkloadKind};
 use crate::blueprint::service::{LIVENESS, READINESS, STARTUP};
 use crate::blueprint::{Blueprint, NeedTarget, Region, Service, names};
+use crate::kubernetes::scheduling::PodDomain;
 use crate::plan::calls;
 
 /// One object of the file.
@@ -184,8 +185,10 @@ impl AdoptedWorkload<'_> {
         let is_movable = !spec.is_job() && self.rest.kind != WorkloadKind::DaemonSet;
         let metadata = merge_fields(json!({"labels": self.selector()}), &self.rest.pod_metadata.0);
         // Add no constraint that the pod's anti-affinity already enforces.
-        let [zone, node] = [(names::ZONE, spec.spread.zone), (names::HOSTNAME, spec.spread.node)].map(|(key, mode)| {
-            if mode == raw::anti_affinity_mode(&self.rest.pod.0, &metadata["labels"], key) {
+        let rules = raw::placement_rules(&self.rest.pod.0, &metadata["labels"], &self.blueprint.namespace);
+        let modes = [(PodDomain::Zone, spec.spread.zone), (PodDomain::Node, spec.spread.node)];
+        let [zone, node] = modes.map(|(domain, mode)| {
+            if mode == raw::spread_mode(rules.0.iter().filter(|rule| !rule.is_spread()), domain) {
                 SpreadMode::None
             } else {
                 mode

@@ -72,7 +72,7 @@ fn copy_rows(store: &DeclaredStore) -> Vec<CopyRow> {
     let backups = store.backups.iter().map(|(name, backup)| CopyRow {
         name: format!("backup {name}"),
         place: backup.describe_place(),
-        age: show(backup.max_age),
+        age: show(backup.longest_age()),
         time: backup
             .unusable
             .as_ref()

@@ -26,7 +26,9 @@ pub(super) enum ConcernKind {
     Unknown,
     /// The same with the whole account. Most systems have it, so it yields to their own troubles.
     AccountDataLoss,
-    /// A target holds on a condition or on a vendor's typical time.
+    /// A target holds if some missing durations are short enough.
+    Conditional,
+    /// A target holds on a watched lag or on a vendor's typical time.
     Qualified,
     /// A figure without a target lacks a need or has no limit.
     Open,
@@ -39,7 +41,7 @@ impl ConcernKind {
         let derivation = &figure.derivation;
         match figure.standing() {
             Standing::Accepted => None,
-            Standing::HoldsIf => Some(Self::Qualified),
+            Standing::HoldsIf => Some(Self::Conditional),
             Standing::Fails => Some(Self::Fails),
             Standing::Unknown => Some(Self::Unknown),
             Standing::Holds if figure.is_qualified() => Some(Self::Qualified),
@@ -58,7 +60,8 @@ impl ConcernKind {
             Self::Fails => ("FAIL", Standing::Fails),
             Self::DataLoss | Self::AccountDataLoss => ("DATA LOSS", Standing::Fails),
             Self::Unknown => ("UNKNOWN", Standing::Unknown),
-            Self::Qualified => ("PASS*", Standing::HoldsIf),
+            Self::Conditional => ("PASS*", Standing::HoldsIf),
+            Self::Qualified => (words::QUALIFIED_PASS, Standing::HoldsIf),
             Self::Open => ("no objective", Standing::NoTarget),
             Self::Tightest => ("least margin", Standing::Holds),
         }
@@ -313,7 +316,7 @@ impl Concern<'_> {
 /// The problems of a blueprint from which the first screen chooses. With a document, each names its file and line.
 pub(crate) fn fix_candidates(assessment: &Assessment, document: Option<&Document>) -> Vec<FixCandidate> {
     let mut concerns = Vec::from_iter(assessment.scenarios.iter().flat_map(scenario_concerns));
-    concerns.retain(|concern| concern.kind < ConcernKind::Qualified);
+    concerns.retain(|concern| concern.kind < ConcernKind::Conditional);
     concerns.sort_by_key(|concern| (concern.kind, concern.figures[0].rank()));
     concerns
         .iter()

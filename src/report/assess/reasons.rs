@@ -110,23 +110,21 @@ fn describe_remediations(figure: &Figure) -> String {
     let Some(remediations) = &figure.remediations else {
         return "`--solve` searches for a fix.".to_owned();
     };
-    let describe = |change: &Change, effect: &str| {
-        let result = match change.time.bound {
-            Bound::Unknown => ", but another step still has no known duration".to_owned(),
-            Bound::Known | Bound::Unbounded => format!(" (result: {})", change.time),
-        };
-        format!("Setting `{}: {}` {effect}{result}.", change.field, change.value)
-    };
+    let setting = |change: &Change| format!("Setting `{}: {}`", change.field, change.value);
     let smallest = remediations.smallest.as_ref().map_or_else(
         || "hagen found no single change that is enough.".to_owned(),
-        |change| describe(change, "meets the objective"),
+        |change| format!("{} {}.", setting(change), change.describe_effect()),
     );
     match remediations
         .gains_most
         .as_ref()
         .filter(|change| remediations.smallest.as_ref() != Some(*change))
     {
-        Some(change) => format!("{smallest} {}", describe(change, "helps most")),
+        Some(change) if change.time.bound == Bound::Unknown => {
+            let open = "but another step still has no known duration";
+            format!("{smallest} {} helps most, {open}.", setting(change))
+        }
+        Some(change) => format!("{smallest} {} helps most (result: {}).", setting(change), change.time),
         None => smallest,
     }
 }

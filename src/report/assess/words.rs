@@ -74,6 +74,23 @@ pub(crate) fn verdict_label(standing: impl Into<Standing>, is_guessed: bool) -> 
     }
 }
 
+/// The verdict of some figures in one word. Results with different exit statuses get different marks:
+///
+/// - `*` says that a missing duration must be short enough, which fails the run without `--accept-conditions`.
+/// - `†` says that a pass rests on a watched lag or on a provider's typical time, which does not fail the run.
+pub(crate) fn verdict_mark<'a>(figures: impl IntoIterator<Item = &'a Figure>) -> &'static str {
+    let figures = Vec::from_iter(figures);
+    let standing = figures.iter().map(|figure| figure.standing()).max().unwrap_or_default();
+    match standing {
+        Standing::Accepted if figures.iter().any(|figure| !figure.open_conditions().is_empty()) => "ACCEPTED*",
+        Standing::Holds if figures.iter().any(|figure| figure.is_qualified()) => QUALIFIED_PASS,
+        _ => verdict_label(standing, false),
+    }
+}
+
+/// The mark of a pass that rests on a watched lag or on a provider's typical time.
+pub(super) const QUALIFIED_PASS: &str = "PASS†";
+
 /// The objective with which the outage or the data loss of a row is compared.
 pub(super) fn objective_name(row: &Row, figure: &Figure) -> &'static str {
     if row.is_outage(figure) { "RTO" } else { "RPO" }

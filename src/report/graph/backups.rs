@@ -96,7 +96,7 @@ fn destination_lines(destination: &raw::Destination) -> Vec<String> {
 }
 
 fn backup_lines(backup: &DeclaredBackup) -> Vec<String> {
-    let state = match backup.max_age {
+    let state = match backup.longest_age() {
         _ if backup.unusable.is_some() => "CANNOT BE RESTORED".to_owned(),
         Some(age) => format!("up to {age:#} old"),
         None if backup.point_in_time => "point in time".to_owned(),

@@ -20,7 +20,7 @@
 //! # Source
 //! F-CN-121; Velero, the Schedule API type.
 
-use crate::blueprint::cron::{refusal_by_kubernetes, schedule_gap};
+use crate::knowledge::backup_timing::{BackupTiming, ScheduleDialect};
 use crate::rules::prelude::*;
 use crate::rules::stores::check_stores;
 use crate::scan::placeholders::has_template_marker;
@@ -49,30 +49,22 @@ fn find_misread_schedules(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .backups
                 .iter()
                 .filter(move |_| store.runner != StoreRunner::CloudNativePg);
-            backups.filter_map(|backup| check_schedule(backup.schedule?, "0 3 * * *"))
+            backups.filter_map(|backup| check_schedule(backup.schedule?, ScheduleDialect::Cron))
         },
     );
     findings.extend(
         velero_schedules(view)
             .iter()
-            .filter_map(|it| check_strictly(it.schedule?, "0 3 * * *")),
+            .filter_map(|it| check_schedule(it.schedule?, ScheduleDialect::Kubernetes)),
     );
 }
 
 fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
-    const DAILY: &str = "0 0 3 * * *";
     let fields: Vec<&str> = schedule.value.split_whitespace().collect();
-    match fields.len() {
-        _ if has_template_marker(schedule.value) => None,
-        _ if schedule.value.starts_with('@') => check_strictly(schedule, DAILY),
-        5 => Some(five_field_finding(schedule, &fields)),
-        6 => check_strictly(schedule.with(&*fields[1..].join(" ")), DAILY),
-        count => Some(invalid_finding(
-            schedule,
-            &format!("it needs six fields, but has {count}"),
-            DAILY,
-        )),
+    if fields.len() == 5 && !has_template_marker(schedule.value) {
+        return Some(five_field_finding(schedule, &fields));
     }
+    check_schedule(schedule, ScheduleDialect::CloudNativePg)
 }
 
 fn five_field_finding(schedule: Stated<&str>, fields: &[&str]) -> Diagnostic {
@@ -96,26 +88,17 @@ fn five_field_finding(schedule: Stated<&str>, fields: &[&str]) -> Diagnostic {
         .fix(format!("set it to `0 {written}`"))
 }
 
-fn check_strictly(schedule: Stated<&str>, daily: &str) -> Option<Diagnostic> {
-    let refusal = refusal_by_kubernetes(schedule.value).filter(|_| !has_template_marker(schedule.value));
-    check_schedule(schedule, daily).or_else(|| Some(invalid_finding(schedule, refusal?, daily)))
-}
-
-fn check_schedule(schedule: Stated<&str>, daily: &str) -> Option<Diagnostic> {
-    match schedule_gap(schedule.value) {
-        _ if has_template_marker(schedule.value) => None,
-        Ok(Some(_)) => None,
-        Ok(None) => Some(invalid_finding(
-            schedule,
-            "its date comes at most once in four years",
-            daily,
-        )),
-        Err(problem) => Some(invalid_finding(schedule, &problem, daily)),
-    }
-}
-
-fn invalid_finding(schedule: Stated<&str>, problem: &str, daily: &str) -> Diagnostic {
-    RULE.finding(schedule.place(), "the schedule starts no regular backup")
-        .because(problem)
-        .fix(format!("use a schedule such as `{daily}`, which is daily at 03:00"))
+fn check_schedule(schedule: Stated<&str>, dialect: ScheduleDialect) -> Option<Diagnostic> {
+    let BackupTiming::Never(problem) = schedule.timing(dialect)?.value else {
+        return None;
+    };
+    let daily = match dialect {
+        ScheduleDialect::Cron | ScheduleDialect::Kubernetes => "0 3 * * *",
+        ScheduleDialect::CloudNativePg => "0 0 3 * * *",
+    };
+    Some(
+        RULE.finding(schedule.place(), "the schedule starts no regular backup")
+            .because(problem)
+            .fix(format!("use a schedule such as `{daily}`, which is daily at 03:00")),
+    )
 }

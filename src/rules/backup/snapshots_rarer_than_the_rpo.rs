@@ -22,7 +22,8 @@
 //! ```
 //!
 //! # Fix
-//! Set the snapshot interval to half of the objective. Or give this Redis its own objective with the acceptable loss.
+//! Set an interval that leaves time for the snapshot itself within the objective. Or give this Redis its own
+//! objective with the acceptable loss.
 //!
 //! # Source
 //! X-PG-2 (arithmetic), F-RD-13.
@@ -70,7 +71,7 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         if !loss.exceeds_by("snapshot", rpo.time) || elsewhere && region_only && blueprint.regions.len() > 1 {
             continue;
         }
-        let fix = suggest_schedule(rpo.time).map_or_else(
+        let fix = verdict::slowest_schedule_within(loss.room_for("snapshot", rpo.time)).map_or_else(
             || {
                 "snapshots cannot run that often: declare the acceptable loss under `objectives` of this Redis"
                     .to_owned()
@@ -93,20 +94,5 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             ))
             .fix(fix),
         );
-    }
-}
-
-/// A cron schedule that fires at least twice within `time`; `None` below two minutes.
-fn suggest_schedule(time: Duration) -> Option<String> {
-    let half = time.millis() / 120_000;
-    let minutes = [30, 20, 15, 12, 10, 6, 5, 4, 3, 2]
-        .into_iter()
-        .find(|minutes| *minutes <= half);
-    let hours = [12, 8, 6, 4, 3, 2].into_iter().find(|hours| hours * 60 <= half);
-    match (hours, minutes) {
-        (Some(hours), _) => Some(format!("0 */{hours} * * *")),
-        (None, _) if half >= 60 => Some("0 * * * *".to_owned()),
-        (None, Some(minutes)) => Some(format!("*/{minutes} * * * *")),
-        (None, None) => (half >= 1).then(|| "* * * * *".to_owned()),
     }
 }

@@ -32,10 +32,8 @@ use crate::rules::stores::{check_stores, doubted};
 use crate::scan::chain::address::literal;
 use crate::scan::chain::pgbackrest::remote_location;
 use crate::scan::chain::settings::key_place;
-use crate::scan::objects::may_share_namespace;
-use crate::scan::placeholders::has_template_marker;
 use crate::scan::stores::model::{DataStore, StoreDuty};
-use crate::scan::stores::read_stores;
+use crate::scan::stores::{read_stores, shared_archives};
 
 pub(crate) static RULE: Rule = Rule {
     id: "BK133",
@@ -56,23 +54,9 @@ fn find_shared_archives(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         check_recovery,
     );
     let stores = read_stores(view.across_clusters());
-    let mut writers = BTreeMap::new();
-    for (store, site) in stores
-        .iter()
-        .flat_map(|store| store.archives.iter().map(move |site| (store, site)))
-    {
-        let Some(address) = site.address.as_deref().filter(|address| !has_template_marker(address)) else {
-            continue;
-        };
-        let (first, first_site) = *writers.entry(address).or_insert((store, site));
-        let may_be_one = first.name == store.name
-            && first
-                .object
-                .zip(store.object)
-                .is_some_and(|(first, own)| may_share_namespace(first, own));
-        if first.span == store.span || may_be_one && (first.is_partial || store.is_partial) {
-            continue;
-        }
+    for shared in shared_archives::find_shared_archives(&stores) {
+        let (first, first_site) = shared.first;
+        let (store, site) = shared.other;
         let title = format!(
             "`{}` writes to the same archive as another cluster",
             store.name.escape_debug()
@@ -91,7 +75,7 @@ fn find_shared_archives(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .because("their WAL segments have the same names, and the shorter retention deletes the backups of both")
             .fix("give each cluster its own path or server name");
-        if may_be_one {
+        if shared.may_be_one {
             view.mark_doubted(&mut finding, "these may be two definitions of one cluster");
         } else if site.is_local {
             view.mark_doubted(

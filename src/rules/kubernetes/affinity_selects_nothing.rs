@@ -4,8 +4,8 @@
 //! A pod anti-affinity term whose selector has the workload's name as a value, but no requirement that matches a label
 //! of its template. The rule skips a selector that matches the pods of another workload in the files.
 //!
-//! A topology spread constraint whose selector is missing or does not match its own template. A constraint counts only
-//! the pods that it selects.
+//! A topology spread constraint whose selector is missing, is empty or does not match its own template. A constraint
+//! counts only the pods that it selects.
 //!
 //! Labels that only a running cluster sets are assumed to match. In hand-written files, a preferred term gives a
 //! warning.
@@ -42,8 +42,11 @@ use super::selector::{Selector, Test};
 use super::services::{Picked, is_templated};
 use super::workloads::{ManifestWorkload, may_share_namespace, object_label, workloads};
 use crate::document::Node;
+use crate::knowledge::typos::is_mistyped;
+use crate::kubernetes::node_selection::intended_key;
+use crate::kubernetes::pod_group::SelectsOwnPods;
+use crate::kubernetes::scheduling::PlacementRule;
 use crate::rules::prelude::*;
-use crate::scan::names::is_mistyped;
 
 pub(crate) static RULE: Rule = Rule {
     id: "K8006",
@@ -64,10 +67,9 @@ fn find_unmatched_placement_selectors(files: &View<'_>, findings: &mut Vec<Diagn
     let all: Vec<_> = workloads(files).iter().collect();
     for workload in all.iter().copied() {
         let first = findings.len();
-        for term in workload
-            .required_anti_affinity()
-            .chain(workload.preferred_anti_affinity())
-        {
+        let (constraints, terms): (Vec<_>, Vec<_>) = workload.separating_rules().partition(PlacementRule::is_spread);
+        for rule in &terms {
+            let term = rule.written;
             let Some(selector) = term.get("labelSelector") else {
                 continue;
             };
@@ -85,11 +87,7 @@ fn find_unmatched_placement_selectors(files: &View<'_>, findings: &mut Vec<Diagn
             let is_own = misses_own_pods(selector, workload, &all) && !may_match_later(files, selector, workload);
             if is_own || nobody() {
                 let mut found = mismatch_finding(workload, selector, "anti-affinity");
-                if !files.is_complete()
-                    && !workload
-                        .required_anti_affinity()
-                        .any(|required| std::ptr::eq(required, term))
-                {
+                if !files.is_complete() && !rule.is_required {
                     files.mark_doubted(
                         &mut found,
                         "the term is only a preference, and the scheduler spreads pods by default",
@@ -100,26 +98,13 @@ fn find_unmatched_placement_selectors(files: &View<'_>, findings: &mut Vec<Diagn
                 findings.push(found);
             }
         }
-        for constraint in workload.spread_constraints() {
-            match constraint.get("labelSelector").filter(|selector| !selector.is_null()) {
-                None => findings.extend(missing_selector_finding(workload, constraint)),
-                Some(selector) => {
-                    if (misses_own_pods(selector, workload, &all) || excludes_own_pods(selector, workload))
-                        && !may_match_later(files, selector, workload)
-                    {
-                        findings.push(mismatch_finding(workload, selector, "topology spread constraint"));
-                    }
-                }
-            }
-        }
-        let terms = workload
-            .required_anti_affinity()
-            .chain(workload.preferred_anti_affinity());
         findings.extend(
-            terms
-                .chain(workload.spread_constraints())
-                .filter_map(|term| check_topology_key(workload, term)),
+            constraints
+                .iter()
+                .filter_map(|rule| check_constraint(files, workload, rule, &all)),
         );
+        let rules = terms.iter().chain(&constraints);
+        findings.extend(rules.filter_map(|rule| check_topology_key(workload, rule.written)));
         let is_single = workload.max_replicas().is_some_and(|most| most.count <= 1);
         for found in findings[first..].iter_mut().filter(|_| !files.is_complete()) {
             if is_single {
@@ -136,6 +121,27 @@ fn misses_own_pods(selector: &Node, workload: &ManifestWorkload<'_>, all: &[&Man
         && !selects_other_workload(selector, workload, all)
 }
 
+fn check_constraint(
+    files: &View<'_>,
+    workload: &ManifestWorkload<'_>,
+    rule: &PlacementRule<'_, Node>,
+    all: &[&ManifestWorkload<'_>],
+) -> Option<Diagnostic> {
+    if rule.selects_own_pods() && !workload.labels.is_empty() {
+        return None;
+    }
+    let Some(selector) = rule.written.get("labelSelector").filter(|selector| !selector.is_null()) else {
+        return missing_selector_finding(workload, rule.written, "`labelSelector` is missing");
+    };
+    if selector.map().is_some_and(<[_]>::is_empty) && rule.selects == SelectsOwnPods::No {
+        return missing_selector_finding(workload, rule.written, "`labelSelector` is empty");
+    }
+
+    let is_mismatch = misses_own_pods(selector, workload, all) || excludes_own_pods(selector, workload);
+    (is_mismatch && !may_match_later(files, selector, workload))
+        .then(|| mismatch_finding(workload, selector, "topology spread constraint"))
+}
+
 /// Whether a selector does not pick the pods of a workload, as far as these files can tell.
 fn excludes_own_pods(selector: &Node, workload: &ManifestWorkload<'_>) -> bool {
     if selector.map().is_none() {
@@ -149,7 +155,7 @@ fn excludes_own_pods(selector: &Node, workload: &ManifestWorkload<'_>) -> bool {
     !later && !workload.labels.values().any(|value| is_templated(value)) && !selector.may_match(&workload.labels)
 }
 
-fn missing_selector_finding(workload: &ManifestWorkload<'_>, constraint: &Node) -> Option<Diagnostic> {
+fn missing_selector_finding(workload: &ManifestWorkload<'_>, constraint: &Node, label: &str) -> Option<Diagnostic> {
     // Malformed constraints are left to schema validators.
     let key = constraint.get("topologyKey")?;
     Some(
@@ -160,7 +166,7 @@ fn missing_selector_finding(workload: &ManifestWorkload<'_>, constraint: &Node) 
                 object_label(workload.object)
             ),
         )
-        .label("`labelSelector` is missing")
+        .label(label)
         .because("a constraint without labelSelector counts no pods, so it does not spread them (R-K8-06)")
         .fix("use the template's labels in `labelSelector.matchLabels`"),
     )
@@ -229,13 +235,7 @@ fn may_match_later(files: &View<'_>, selector: &Node, workload: &ManifestWorkloa
 fn check_topology_key(workload: &ManifestWorkload<'_>, term: &Node) -> Option<Diagnostic> {
     let node = term.get("topologyKey")?;
     let key = text_at(node, &[])?;
-    let meant = match key {
-        "kubernetes.io/zone" | "topology.k8s.io/zone" => "topology.kubernetes.io/zone",
-        "topology.kubernetes.io/hostname" => "kubernetes.io/hostname",
-        _ => ["topology.kubernetes.io/zone", "kubernetes.io/hostname"]
-            .into_iter()
-            .find(|own| *own != key && is_mistyped(key, own))?,
-    };
+    let meant = intended_key(key)?;
     let title = format!(
         "`{}` is spread by a label that Kubernetes does not give to nodes",
         object_label(workload.object)

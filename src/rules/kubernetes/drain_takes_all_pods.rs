@@ -166,10 +166,7 @@ fn find_unprotected_pods_in_files(files: &View<'_>, findings: &mut Vec<Diagnosti
             .also(least.place, least.label)
             .because("without a budget, Kubernetes allows every eviction, even when the other pods are down (F-K8-08)")
             .fix("add a PodDisruptionBudget with `maxUnavailable: 1` that selects the labels of its template");
-        if workload
-            .required_anti_affinity()
-            .any(|term| workload.is_selected_by_term(term))
-        {
+        if workload.separating_rules().any(|rule| rule.is_exclusive()) {
             found = found
                 .because("each pod has its own node, but the next drain does not wait for a replacement (F-K8-08)");
         }

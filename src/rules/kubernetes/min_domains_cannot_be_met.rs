@@ -29,6 +29,7 @@
 use super::objects::{node_at, text_at};
 use super::workloads::{ManifestWorkload, ZONES, is_zone, number_at_or, object_label, whole_number, workloads};
 use crate::document::Node;
+use crate::kubernetes::scheduling::PlacementRule;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -45,9 +46,9 @@ const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["topologySpreadConstrai
 
 fn find_invalid_min_domains(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in workloads(files) {
-        for constraint in workload.spread_constraints() {
-            findings
-                .extend(check_soft_constraint(workload, constraint).or_else(|| check_zone_count(workload, constraint)));
+        for rule in workload.separating_rules().filter(PlacementRule::is_spread) {
+            let too_few_zones = || check_zone_count(workload, rule.written).filter(|_| rule.selects_own_pods());
+            findings.extend(check_soft_constraint(workload, rule.written).or_else(too_few_zones));
         }
     }
 }
@@ -81,7 +82,7 @@ fn check_zone_count(workload: &ManifestWorkload<'_>, constraint: &Node) -> Optio
     let domains = whole_number(node).filter(|domains| *domains >= ZONES)?;
     let skew = number_at_or(constraint, &["maxSkew"], 1)?.max(1);
     let zone = text_at(constraint, &["topologyKey"]).is_some_and(is_zone);
-    if !zone || workload.has_own_volumes() || !workload.is_selected_by_term(constraint) {
+    if !zone || workload.has_own_volumes() {
         return None;
     }
     let left = ZONES - 1;

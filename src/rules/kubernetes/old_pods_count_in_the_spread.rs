@@ -47,10 +47,9 @@ fn find_spreads_that_count_old_pods(files: &View<'_>, findings: &mut Vec<Diagnos
         if !workload.uses_replica_sets() || recreated || workload.min_replicas().is_none_or(|least| least.count < 2) {
             continue;
         }
-        let by_revision = |constraint: &&crate::document::Node| {
-            list_at(constraint, &["matchLabelKeys"]).next().is_some() || !workload.is_selected_by_term(constraint)
-        };
-        let strict = workload.spread_constraints().find(|constraint| {
+        let by_revision =
+            |constraint: &&crate::document::Node| list_at(constraint, &["matchLabelKeys"]).next().is_some();
+        let strict = workload.own_spread_constraints().find(|constraint| {
             text_at(constraint, &["topologyKey"]).is_some_and(is_zone)
                 && text_at(constraint, &["whenUnsatisfiable"]) == Some("DoNotSchedule")
                 && !by_revision(constraint)

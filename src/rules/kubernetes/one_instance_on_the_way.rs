@@ -49,14 +49,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::needs::find_calls;
-use super::objects::text_at;
 use super::services::Pods;
 use super::traffic::TrafficIndex;
 use super::volumes::{has_shared_claim, image_name, is_console, is_store, keeps_data};
-use super::workloads::{ManifestWorkload, containers, is_zone, object_label, workloads};
+use super::workloads::{ManifestWorkload, containers, object_label, workloads};
 use crate::blueprint::raw::{SpreadMode, Usage};
 use crate::blueprint::{ItemRef, NeedTarget, Postgres, Redis, Region, Service};
 use crate::document::Path;
+use crate::kubernetes::scheduling::PodDomain;
 use crate::plan::{Component, Kind as Part, Plan, RegionPlan};
 use crate::rules::prelude::*;
 
@@ -406,12 +406,8 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
 /// Reports serving workloads without a zone spread, where another one shows that the cluster has zones.
 fn find_unspread_workloads(all: &[ManifestWorkload<'_>], traffic: &TrafficIndex<'_>) -> Vec<Diagnostic> {
     let is_spread = |workload: &&ManifestWorkload<'_>| {
-        let terms = workload
-            .required_anti_affinity()
-            .chain(workload.preferred_anti_affinity());
-        terms
-            .chain(workload.spread_constraints())
-            .any(|term| text_at(term, &["topologyKey"]).is_some_and(is_zone))
+        let mut rules = workload.separating_rules();
+        rules.any(|rule| rule.domain() == Some(PodDomain::Zone))
     };
     let (spread, others): (Vec<_>, Vec<_>) = all.iter().partition(is_spread);
     let zonal: BTreeSet<&str> = spread.iter().map(|own| own.object.namespace()).collect();

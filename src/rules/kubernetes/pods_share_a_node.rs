@@ -26,10 +26,8 @@
 //! # Source
 //! F-K8-09: Kubernetes, Pod Topology Spread Constraints, with its built-in default constraints (stable since 1.24).
 
-use super::objects::{node_at, text_at};
-use super::workloads::{ManifestWorkload, is_zone, object_label, workloads};
+use super::workloads::{ManifestWorkload, object_label, workloads};
 use crate::blueprint::raw::SpreadMode;
-use crate::document::Node;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -84,9 +82,7 @@ fn find_missing_node_spreads(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
 fn find_missing_node_spreads_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in workloads(files) {
         let Some(least) = workload.min_replicas() else { continue };
-        let has_default_spread = !workload
-            .spread_constraints()
-            .any(|term| workload.is_selected_by_term(term));
+        let has_default_spread = workload.own_spread_constraints().next().is_none();
         let are_apart = has_default_spread || keeps_apart(workload);
         let name = object_label(workload.object);
         let Some(finding) = check_spread(&name, workload.object.place(), least.count, are_apart) else {
@@ -110,15 +106,6 @@ fn find_missing_node_spreads_in_files(files: &View<'_>, findings: &mut Vec<Diagn
 
 /// Whether something keeps the pods of a workload on different nodes, or asks for it.
 fn keeps_apart(workload: &ManifestWorkload<'_>) -> bool {
-    let selects_itself =
-        |term: &Node| node_at(term, &["labelSelector"]).is_some_and(|selector| workload.is_selected_by(selector));
-    let apart = |term: &Node| {
-        text_at(term, &["topologyKey"]).is_some_and(|key| key.ends_with("/hostname") || is_zone(key))
-            && selects_itself(term)
-    };
-    workload
-        .required_anti_affinity()
-        .chain(workload.preferred_anti_affinity())
-        .chain(workload.spread_constraints())
-        .any(apart)
+    let mut rules = workload.separating_rules();
+    rules.any(|rule| rule.domain().is_some() && rule.selects_own_pods())
 }

@@ -11,10 +11,10 @@ use super::selector::{ByLabel, Requirement, Selector, Test};
 use super::services::{Picked, Pods, is_templated};
 use super::workloads::object_label;
 use crate::diagnostics::nearest;
+use crate::knowledge::typos::is_mistyped;
 use crate::rules::prelude::*;
 use crate::scan::kustomize::Kustomize;
 use crate::scan::makers::Makers;
-use crate::scan::names::is_mistyped;
 use crate::scan::stores::model::StorePods;
 
 /// The number of candidates taken from each index. It keeps the cost of a finding constant.

@@ -44,10 +44,10 @@ const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["topologySpreadConstrai
 fn find_spreads_that_count_lost_zones(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let left = ZONES - 1;
     for workload in workloads(files).iter().filter(|workload| workload.uses_replica_sets()) {
-        for constraint in workload.spread_constraints() {
+        for constraint in workload.own_spread_constraints() {
             let zone = text_at(constraint, &["topologyKey"]).is_some_and(is_zone);
             let honors = text_at(constraint, &["nodeTaintsPolicy"]) == Some("Honor");
-            if !zone || honors || !workload.is_selected_by_term(constraint) {
+            if !zone || honors {
                 continue;
             }
             let hard = node_at(constraint, &["whenUnsatisfiable"])

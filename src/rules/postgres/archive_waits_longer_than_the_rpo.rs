@@ -28,13 +28,15 @@
 //! ```
 //!
 //! # Fix
-//! Set `archiveTimeout: 60s`, which costs little. No archive meets an objective of 0. Declare the acceptable loss under
+//! Set `archiveTimeout` to the RPO minus the time of an upload, and no lower: a restore fetches a WAL file for each
+//! timeout since the last backup. No archive meets an objective of 0. Declare the acceptable loss under
 //! `objectives.scenarios`, for `data-corruption` and `region-loss`.
 //!
 //! # Source
 //! X-PG-1, F-PG-01: PostgreSQL, runtime-config-wal.
 
 use super::config_files::server_configs;
+use crate::assess::derivation::Derivation;
 use crate::assess::scenarios::figures;
 use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::postgres_settings::parse_bool;
@@ -88,8 +90,9 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 .because(
                     "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
                 )
-                .fix(format!("set `{key}: 60s`"));
+                .fix(suggest_without_rpo(key));
             if let Some(rpo) = rpo {
+                finding = finding.fix(suggest_fix(key, &loss, rpo.time, scenario_name(rpo.scenario)));
                 let what = format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario));
                 finding = finding.also(Place::Value(rpo.at), what);
                 finding.level = Level::Error;
@@ -112,7 +115,7 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
         } else {
             let more = format!("a restore of `{}` may lose more than {:#}", cluster.name, rpo.time);
-            let fix = suggest_fix(key, timeout, rpo.time, scenario_name(rpo.scenario));
+            let fix = suggest_fix(key, &loss, rpo.time, scenario_name(rpo.scenario));
             (more, fix)
         };
         let mut finding = RULE
@@ -176,20 +179,23 @@ fn find_slow_archiving_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>
             .because(
                 "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
             )
-            .fix("set `archive_timeout: 60s`");
+            .fix(suggest_without_rpo("archive_timeout"));
         findings.push(finding);
     }
 }
 
-/// Suggests a shorter timeout, or a longer RPO if the timeout cannot be lowered.
-fn suggest_fix(key: &str, timeout: Duration, rpo: Duration, scenario: &str) -> String {
-    let half = Duration::from_secs((rpo.secs() / 2).clamp(1, 60));
-    if half < timeout {
-        // PostgreSQL knows `s`, but not `m`.
-        format!("set `{key}: {}s`, or an achievable objective", half.secs())
-    } else {
-        format!("archiving cannot be faster: set an RPO above {timeout:#} for {scenario}")
+/// Suggests the longest timeout that meets the RPO, as `assess` does. A shorter one could break the RTO.
+fn suggest_fix(key: &str, loss: &Derivation, rpo: Duration, scenario: &str) -> String {
+    let seconds = loss.room_for("archive", rpo).secs();
+    if seconds == 0 {
+        return format!("archiving cannot be that fast: set an RPO above {rpo:#} for {scenario}");
     }
+    // PostgreSQL knows `s`, but not `m`.
+    format!("set `{key}: {seconds}s`, and no less: a restore then fetches more WAL files, which counts for the RTO")
+}
+
+fn suggest_without_rpo(key: &str) -> String {
+    format!("set `{key}: 240s`, or another time a little below your RPO")
 }
 
 fn check_long_timeout(timeout: super::config_files::PgFileSetting<'_>) -> Option<Diagnostic> {
@@ -197,7 +203,7 @@ fn check_long_timeout(timeout: super::config_files::PgFileSetting<'_>) -> Option
     Some(
         RULE.finding(timeout.place(), format!("WAL may stay unarchived for {wait:#}"))
             .because("on a quiet database, a restore from the archive loses the writes of that time (X-PG-1)")
-            .fix("set `archive_timeout: 60s`"),
+            .fix(suggest_without_rpo("archive_timeout")),
     )
 }
 fn find_slow_archiving_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -216,26 +222,7 @@ fn find_slow_archiving_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>
         Some(
             RULE.finding(timeout.place(), format!("WAL may stay unarchived {period}"))
                 .because("on a quiet database, a restore from the archive loses the writes of that time (X-PG-1)")
-                .fix("set `archive_timeout: 60s`"),
+                .fix(suggest_without_rpo("archive_timeout")),
         )
     });
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn current_timeout_is_not_suggested() {
-        let second = Duration::from_secs(1);
-        assert_eq!(
-            suggest_fix("archiveTimeout", second, second, "data-corruption"),
-            "archiving cannot be faster: set an RPO above 1 s for data-corruption"
-        );
-        let five = Duration::from_secs(300);
-        assert_eq!(
-            suggest_fix("archiveTimeout", five, five, "data-corruption"),
-            "set `archiveTimeout: 60s`, or an achievable objective"
-        );
-    }
 }

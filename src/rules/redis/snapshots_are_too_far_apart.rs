@@ -31,6 +31,7 @@ use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
 use crate::plan::targets;
 use crate::rules::prelude::*;
+use crate::verdict;
 
 pub(crate) static RULE: Rule = Rule {
     id: "RD020",
@@ -68,6 +69,8 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
         if damaged {
             continue;
         }
+        let schedule = verdict::slowest_schedule_within(loss.room_for("snapshot", rpo.value));
+        let closer = schedule.map(|schedule| format!("set `snapshot: \"{schedule}\"`, or "));
         findings.push(
             RULE.finding(
                 Place::Value(item.at.key("backup").key("snapshot")),
@@ -85,8 +88,8 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
                  region: {gap:#} plus the duration of the next snapshot (X-PG-2)"
             ))
             .fix(format!(
-                "take snapshots less than {:#} apart, or set an RPO for the loss of a region of {:#} or more",
-                rpo.value,
+                "{}set an RPO for the loss of a region of {:#} or more",
+                closer.unwrap_or_default(),
                 loss.worst()
             )),
         );

@@ -9,8 +9,8 @@ use crate::assess::time::Bound;
 use crate::blueprint::ItemRef;
 use crate::blueprint::raw::Basis;
 use crate::rules::prelude::*;
-use crate::verdict::model::{Assessment, Remediations, Row, Scenario, Verdict, figure_noun};
-use crate::verdict::remediation;
+use crate::verdict::model::{Assessment, Remediations, Verdict, figure_noun};
+use crate::verdict::remediation::RemediationSearches;
 
 /// Each candidate remediation resolves the whole blueprint, so `check` leaves larger ones to `hagen assess`.
 const MAX_SEARCH_SERVICES: usize = 50;
@@ -204,11 +204,10 @@ impl<'a> Miss<'a> {
         }
         if let Some(change) = remediations.smallest {
             return format!(
-                "set `{}: {}`; the {} is then {}",
+                "set `{}: {}`, which {}",
                 change.field,
                 change.value,
-                figure_noun(self.worst.name),
-                change.time
+                change.describe_effect()
             );
         }
         if let Some(fix) = &self.cause.outside_fix {
@@ -245,29 +244,9 @@ impl<'a> Miss<'a> {
 
 /// Searches only for the worst figure of each miss.
 fn search_remediations(blueprint: &Blueprint, misses: &mut [Miss<'_>]) {
-    let alone = |miss: &Miss<'_>| {
-        let mut row = miss.worst.row.clone();
-        let other = if miss.worst.name == "loss" {
-            Some(&mut row.outage)
-        } else {
-            row.loss.as_mut()
-        };
-        if let Some(other) = other {
-            other.target = None;
-        }
-        Scenario {
-            rows: vec![row],
-            ..miss.worst.scenario.clone()
-        }
-    };
-    let mut scenarios: Vec<Scenario> = misses.iter().map(alone).collect();
-    remediation::search_within(blueprint, &mut scenarios, false, BUDGET);
-    for (miss, scenario) in misses.iter_mut().zip(&scenarios) {
-        miss.remediations = scenario
-            .rows
-            .iter()
-            .flat_map(Row::figures)
-            .find_map(|(_, figure)| figure.remediations.clone());
+    let search = RemediationSearches::new(blueprint, BUDGET);
+    for miss in misses {
+        miss.remediations = search.for_figure(miss.worst.scenario.id, miss.worst.row, miss.worst.figure);
     }
 }
 

@@ -114,7 +114,25 @@ impl<'v, T: ObjectTree> ServerSettings<'v, T> {
         self.find_all(names).into_iter().next()
     }
 
+    /// Whether one of these settings stands inside an `if` or a `case` of a script. All branches count as taken.
+    pub(crate) fn has_branched(&self, names: &[&str]) -> bool {
+        self.0.iter().any(|(_, text)| sets_in_branch(text, names))
+    }
+
     pub(crate) fn is_enabled(&self, name: &str) -> bool {
         self.find(&[name]).is_some_and(|found| is_on(found.word(0)))
     }
+}
+
+fn sets_in_branch(script: &ContainerText<'_>, names: &[&str]) -> bool {
+    let mut depth = 0_usize;
+    for command in script.code_lines().flat_map(|line| line.split(';')) {
+        match command.split_whitespace().next() {
+            Some("if" | "case") => depth += 1,
+            Some("fi" | "esac") => depth = depth.saturating_sub(1),
+            Some(_) if depth > 0 && names.iter().any(|name| command.contains(name)) => return true,
+            Some(_) | None => {}
+        }
+    }
+    false
 }

@@ -319,6 +319,7 @@ fn read_backup<'a>(store: &DataStore<'a>, cluster: &Node, schedule: &'a Node) ->
     });
     StoreBackup {
         schedule: time,
+        with_seconds: stated_text(schedule, "spec.schedule"),
         suspended: flag(schedule, "spec.suspend", true),
         lacks: lacks.map(|path| method.with(path)),
         location: store.archives.first().filter(|_| form == BackupForm::Base).cloned(),

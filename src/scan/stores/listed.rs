@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::fields::{field, new_pods, new_store};
+use super::fields::{new_pods, new_store};
 use super::model::{
     DataStore, MemberSpread, Stated, StoreDuty, StoreEngine, StorePodRole, StorePods, StoreRunner, StoreVolume,
 };
@@ -17,6 +17,7 @@ use crate::knowledge::catalog::paths::FieldPaths;
 use crate::knowledge::catalog::rows::{LabelledKind, OperatorRow, StoreTraits};
 use crate::kubernetes::fields::RowFields;
 use crate::kubernetes::node_selection::is_zone;
+use crate::kubernetes::pod_group::PodGroup;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::FileSet;
 use crate::scan::objects::{Object, all_objects};
@@ -201,7 +202,12 @@ fn read_group<'a>(object: Object<'a>, fields: &RowFields<'a, Node>, row: &'stati
     {
         let span = fields.first(paths).map_or(store.span, |node| node.span);
         let advised = if row.spread.0.is_empty() { paths } else { &row.spread };
-        read_scheduling(fields, row).apply(&mut store, Stated::new((), span, advised.name()));
+        let members = PodGroup {
+            knows_plain_labels: !row.pod_labels.0.is_empty(),
+            gets_selector: row.defaults.spread_selector,
+            ..store.member_pods()
+        };
+        read_scheduling(fields, row).apply_to(&mut store, &members, Stated::new((), span, advised.name()));
     }
     store
 }
@@ -209,25 +215,17 @@ fn read_group<'a>(object: Object<'a>, fields: &RowFields<'a, Node>, row: &'stati
 fn read_scheduling<'a>(fields: &RowFields<'a, Node>, row: &'static OperatorRow) -> SchedulingFields<'a> {
     let defaults = &row.defaults;
     let affinity = fields.first(&row.affinity).unwrap_or(Node::null());
-    let mut scheduling = SchedulingFields {
-        node_selector: fields.first(&row.node_selector),
-        node_affinity: field(affinity, "nodeAffinity"),
-        pod_affinity: None,
-        anti_affinity: field(affinity, "podAntiAffinity"),
-        constraints: fields.all(&row.spread),
-        knows_plain_labels: !row.pod_labels.0.is_empty(),
-        implied: Vec::from_iter(
-            defaults
-                .preferred_spread
-                .as_deref()
-                .map(|key| (key, MemberSpread::Preferred)),
-        ),
-    };
+    let node_selector = fields.first(&row.node_selector).unwrap_or(Node::null());
+    let mut scheduling = SchedulingFields::from_parts(node_selector, affinity, fields.all(&row.spread));
+    let default_spread = defaults.preferred_spread.as_deref();
+    scheduling
+        .implied
+        .extend(default_spread.map(|key| (key, MemberSpread::Preferred)));
     scheduling
         .implied
         .extend(fields.is_on(&row.over_zones).then_some((ZONE, MemberSpread::Required)));
     let is_replaced = if row.apart_replaced_by.0.is_empty() {
-        scheduling.node_affinity.or(scheduling.anti_affinity).is_some()
+        scheduling.node_affinity.is_set() || scheduling.anti_affinity.is_set()
     } else {
         fields.is_on(&row.apart_replaced_by)
     };
@@ -270,6 +268,8 @@ fn join_groups<'a>(mut all: DataStore<'a>, group: &DataStore<'a>, traits: &Store
             .over_zones
             .filter(|_| is_alike && all.pinned_zone == group.pinned_zone);
     }
+    all.spread = all.spread.zip(group.spread).map(|(one, other)| one.or_weaker(other));
+    all.zone_rule_defect = all.zone_rule_defect.or(group.zone_rule_defect);
     all.pinned_zone.take_if(|zone| group.pinned_zone.as_ref() != Some(zone));
     all
 }
@@ -305,17 +305,21 @@ fn read_proxy<'a>(
     let affinity = first(&proxy.affinity);
     let written = first(&proxy.required_apart).and_then(Node::string);
     let apart = topology_key(written, row.defaults.required_apart.as_deref()).filter(|_| affinity.is_none());
-    let scheduling = SchedulingFields {
-        node_selector: first(&proxy.node_selector),
-        node_affinity: affinity.and_then(|affinity| field(affinity, "nodeAffinity")),
-        pod_affinity: None,
-        anti_affinity: affinity.and_then(|affinity| field(affinity, "podAntiAffinity")),
-        constraints: all(&proxy.spread),
+    let mut scheduling = SchedulingFields::from_parts(
+        first(&proxy.node_selector).unwrap_or(Node::null()),
+        affinity.unwrap_or(Node::null()),
+        all(&proxy.spread),
+    );
+    scheduling
+        .implied
+        .extend(apart.map(|key| (key, MemberSpread::Required)));
+    let group = PodGroup {
         knows_plain_labels: !proxy.pod_labels.0.is_empty(),
-        implied: Vec::from_iter(apart.map(|key| (key, MemberSpread::Required))),
+        gets_selector: row.defaults.spread_selector,
+        ..PodGroup::from_operator(&pods.labels)
     };
     Some(StorePods {
-        spread: Some(scheduling.group_spread(&pods)),
+        spread: Some(scheduling.spread(&group)),
         ..pods
     })
 }

@@ -13,6 +13,7 @@ mod redis;
 pub(crate) mod references;
 mod resources;
 pub(crate) mod servers;
+pub(crate) mod shared_archives;
 pub(crate) mod velero;
 mod zalando;
 pub(crate) mod zalando_operator;

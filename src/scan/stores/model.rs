@@ -3,10 +3,13 @@
 use crate::diagnostics::Place;
 use crate::document::node::Entry;
 use crate::document::{Node, Span};
+use crate::knowledge::backup_timing::{BackupTiming, ScheduleDialect};
 pub(crate) use crate::kubernetes::cloudnative_instances::StoreReplication;
 pub(crate) use crate::kubernetes::scheduling::MemberSpread;
+use crate::kubernetes::scheduling::{GroupSpread, RuleDefect};
 use crate::scan::Kind;
 use crate::scan::objects::Object;
+use crate::scan::placeholders::has_template_marker;
 use crate::scan::terraform::resource::ShownResource;
 
 /// A value with the place that sets it. A default has the place of the nearest key, or of the store's name.
@@ -30,6 +33,13 @@ impl<T> Stated<T> {
 
     pub(crate) const fn place(&self) -> Place {
         Place::Span(self.span)
+    }
+}
+
+impl Stated<&str> {
+    /// How often this schedule starts a backup. `None` if another tool has yet to fill it in.
+    pub(crate) fn timing(&self, dialect: ScheduleDialect) -> Option<Stated<BackupTiming>> {
+        (!has_template_marker(self.value)).then(|| self.with(BackupTiming::read(self.value, dialect)))
     }
 }
 
@@ -86,6 +96,10 @@ pub(crate) struct DataStore<'a> {
     pub shards: Option<Stated<u32>>,
     pub over_nodes: Option<Stated<MemberSpread>>,
     pub over_zones: Option<Stated<MemberSpread>>,
+    /// The skews and the number of zones behind `over_nodes` and `over_zones`, if scheduling fields decide them.
+    pub spread: Option<GroupSpread>,
+    /// The fault of a topology spread constraint that is meant to spread the members over zones.
+    pub zone_rule_defect: Option<Stated<RuleDefect>>,
     /// The only zone that the members' selector allows.
     pub pinned_zone: Option<String>,
     pub replication: Option<Stated<StoreReplication>>,
@@ -142,6 +156,8 @@ impl<'a> DataStore<'a> {
             shards: None,
             over_nodes: None,
             over_zones: None,
+            spread: None,
+            zone_rule_defect: None,
             pinned_zone: None,
             replication: None,
             is_standby: false,
@@ -268,6 +284,8 @@ pub(crate) struct StoreBackup<'a> {
     pub method: BackupForm,
     /// A cron expression without seconds; `None` if it is unknown.
     pub schedule: Option<Stated<&'a str>>,
+    /// The schedule as it is written, if its first field is the second.
+    pub with_seconds: Option<Stated<&'a str>>,
     /// The setting that suspends it.
     pub suspended: Option<Stated<()>>,
     /// The field that its method needs and that the store lacks.
@@ -282,9 +300,18 @@ impl StoreBackup<'_> {
             object: None,
             method,
             schedule: None,
+            with_seconds: None,
             suspended: None,
             lacks: None,
             location: None,
+        }
+    }
+
+    /// How often it runs. `None` if its schedule is unknown.
+    pub(crate) fn timing(&self) -> Option<Stated<BackupTiming>> {
+        match self.with_seconds {
+            Some(schedule) => schedule.timing(ScheduleDialect::CloudNativePg),
+            None => self.schedule?.timing(ScheduleDialect::Cron),
         }
     }
 }
@@ -362,7 +389,7 @@ pub(crate) struct StorePods<'a> {
     /// The names of the Services that lead to them.
     pub hosts: Vec<String>,
     /// The spread of poolers and Sentinels over nodes and over zones. The store has that of its members.
-    pub spread: Option<[MemberSpread; 2]>,
+    pub spread: Option<GroupSpread>,
 }
 
 /// A Service that an operator creates.

@@ -20,23 +20,39 @@ pub(crate) struct UnresolvedName<'a> {
 /// The references on which backups depend.
 pub(crate) fn unresolved_for_backups(files: &FileSet) -> Vec<UnresolvedName<'_>> {
     let mut found = unresolved(files, cloudnative::SCHEDULE, cloudnative::CLUSTER, cluster_name);
-    found.extend(unresolved(
-        files,
-        cloudnative::CLUSTER,
-        cloudnative::OBJECT_STORE,
-        |node| {
-            let sources = items(node, "spec.externalClusters").filter_map(|source| field(source, "plugin"));
-            let plugins = items(node, "spec.plugins").chain(sources.filter(|_| field(node, "spec.replica").is_some()));
-            plugins
-                .filter_map(|plugin| stated_text(plugin, "parameters.barmanObjectName"))
-                .collect()
-        },
-    ));
+    found.extend(unresolved_object_stores(files));
     // Velero's installer creates the location `default`.
     found.extend(unresolved(files, velero::SCHEDULE, velero::LOCATION, |node| {
         Vec::from_iter(stated_text(node, "spec.template.storageLocation").filter(|name| name.value != "default"))
     }));
     found
+}
+
+pub(crate) fn unresolved_object_stores(files: &FileSet) -> Vec<UnresolvedName<'_>> {
+    unresolved(
+        files,
+        cloudnative::CLUSTER,
+        cloudnative::OBJECT_STORE,
+        object_store_names,
+    )
+}
+
+/// The same for the files of one namespace, if only another namespace may have ObjectStores.
+pub(crate) fn absent_object_stores(files: &FileSet) -> Vec<UnresolvedName<'_>> {
+    absent(
+        files,
+        cloudnative::CLUSTER,
+        cloudnative::OBJECT_STORE,
+        object_store_names,
+    )
+}
+
+fn object_store_names(node: &Node) -> Vec<Stated<&str>> {
+    let sources = items(node, "spec.externalClusters").filter_map(|source| field(source, "plugin"));
+    let plugins = items(node, "spec.plugins").chain(sources.filter(|_| field(node, "spec.replica").is_some()));
+    plugins
+        .filter_map(|plugin| stated_text(plugin, "parameters.barmanObjectName"))
+        .collect()
 }
 
 pub(crate) fn unresolved_for_poolers(files: &FileSet) -> Vec<UnresolvedName<'_>> {
@@ -60,9 +76,20 @@ fn unresolved(
     to: ResourceKind,
     names: fn(&Node) -> Vec<Stated<&str>>,
 ) -> Vec<UnresolvedName<'_>> {
+    if resources(files, to).next().is_none() {
+        return Vec::new();
+    }
+    absent(files, from, to, names)
+}
+
+fn absent(
+    files: &FileSet,
+    from: ResourceKind,
+    to: ResourceKind,
+    names: fn(&Node) -> Vec<Stated<&str>>,
+) -> Vec<UnresolvedName<'_>> {
     let targets = ResourceIndex::by_name(files, to);
     resources(files, from)
-        .filter(|_| !targets.is_empty())
         .flat_map(|from| {
             names(from.node)
                 .into_iter()

@@ -49,10 +49,6 @@ impl<'a> ResourceIndex<'a> {
         Self::new(files, resources(files, kind), "metadata.name")
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.objects.is_empty()
-    }
-
     /// The objects with this key that may be in the namespace of `from`.
     pub(super) fn all(&self, from: Object<'a>, key: &str) -> Vec<Object<'a>> {
         self.in_namespace(text(from.node, "metadata.namespace"), key)

@@ -104,7 +104,7 @@ fn read_placement<'a>(store: &mut DataStore<'a>, cluster: Object<'a>, operator: 
     }
     let is_enabled = |name| operator.setting(name).is_some_and(|setting| is_on(setting.value));
     let mut fields = SchedulingFields::from_pod(cluster.node.at("spec"));
-    fields.node_affinity = field(cluster.node, "spec.nodeAffinity");
+    fields.node_affinity = cluster.node.at("spec.nodeAffinity");
     if is_enabled("enable_pod_antiaffinity") {
         let key = operator
             .setting("pod_antiaffinity_topology_key")

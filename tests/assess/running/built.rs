@@ -14,6 +14,7 @@ metadata: {name: db}
 spec:
   instances: 3
   storage: {size: 1Gi, storageClass: gp3}
+  postgresql: {parameters: {archive_timeout: 4min}}
   backup:
     retentionPolicy: 30d
     barmanObjectStore:

@@ -159,7 +159,7 @@ fn an_archive_needs_a_base_backup_and_a_healthy_status() {
     let archive = |more: String| import_store(&[cluster(BUCKET), more])["backups"]["archive"].clone();
     assert_eq!(
         archive(schedule("")),
-        json!({"maxAge": "5m", "pointInTime": true, "retention": "30d"})
+        json!({"archiveTimeout": "5m", "baseInterval": "1d", "pointInTime": true, "retention": "30d"})
     );
     assert_eq!(
         archive(String::new())["unusable"],
@@ -250,7 +250,7 @@ fn the_operator_is_placed_or_assumed() {
 
 #[test]
 fn a_spread_rule_for_other_pods_keeps_no_members_apart() {
-    for (name, rule) in [("db", "required"), ("other", "preferred")] {
+    for (name, rule) in [("db", "required"), ("other", "unconstrained")] {
         let spec = format!(
             ", topologySpreadConstraints: [{{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, \
              whenUnsatisfiable: DoNotSchedule, labelSelector: {{matchLabels: {{cnpg.io/cluster: {name}}}}}}}]"
@@ -272,7 +272,7 @@ fn zalandos_stateful_set_is_not_counted_twice() {
     assert!(blueprint["services"]["db"].is_null());
     assert!(blueprint["services"]["web"]["needs"]["stores.db"].is_object());
     assert_eq!(blueprint["stores"]["db"]["failover"]["detection"], "45s");
-    assert_eq!(blueprint["stores"]["db"]["backups"]["archive"]["maxAge"], "30m");
+    assert_eq!(blueprint["stores"]["db"]["backups"]["archive"]["archiveTimeout"], "30m");
 }
 
 #[test]
@@ -297,7 +297,7 @@ fn each_repository_of_crunchy_has_its_own_place_and_base_backup() {
     let backups = &blueprint["stores"]["db"]["backups"];
     assert_eq!(
         backups["repo1"],
-        json!({"maxAge": "1m", "pointInTime": true, "claim": "db-repo1"})
+        json!({"archiveTimeout": "1m", "unscheduled": true, "pointInTime": true, "claim": "db-repo1"})
     );
     assert!(blueprint["claims"]["db-repo1"].is_object());
     assert_eq!(backups["repo2"]["region"], "eu-west-2");

@@ -170,7 +170,8 @@ fn an_affinity_to_each_other_defeats_the_spread_over_zones() {
     // All instances may share a node, and the time until the on-call engineer moves them is not set.
     assert_outage(&beside("db", ZONE), "node-loss", "unknown");
     assert_outage(&beside("db", "kubernetes.io/hostname"), "node-loss", "holds");
-    assert_outage(&beside("other", ZONE), "node-loss", "holds");
+    // The other pods may all be in one zone, in which a rule for zones keeps no instances apart.
+    assert_outage(&beside("other", ZONE), "node-loss", "unknown");
 }
 
 #[test]

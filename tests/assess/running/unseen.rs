@@ -162,7 +162,7 @@ fn sqlite_needs_a_volume_and_traces_need_nothing() {
 }
 
 #[test]
-fn an_unknown_image_that_is_called_like_a_store_is_not_judged() {
+fn an_unknown_image_that_is_called_like_a_store_is_a_datastore() {
     for (url, image, upstream, is_listed) in [
         ("mongodb://orders:80", "ledger:1", "none", true),
         ("http://orders:80", "ledger:1", "none", false),
@@ -171,12 +171,8 @@ fn an_unknown_image_that_is_called_like_a_store_is_not_judged() {
     ] {
         let callee = caller("shop", "orders", "MODE", upstream).replace("web:1", image);
         let dump = caller("shop", "web", "ORDERS", url) + &callee + CLUSTER;
-        let listed = assess_dump(&with_dump(&dump), "")["unreadReferences"].to_string();
-        assert_eq!(
-            listed.contains("connect to it as to a datastore"),
-            is_listed,
-            "{url}: {listed}"
-        );
+        let stores = assess_dump(&with_dump(&dump), "")["running"]["stores"].to_string();
+        assert_eq!(stores.contains("orders-data"), is_listed, "{url}: {stores}");
     }
 }
 

@@ -1,4 +1,4 @@
-# All pods of the namespace; one revision; labels that a running cluster sets, or that are filled in later.
+# One revision; labels that a running cluster sets, or that are filled in later.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: api, namespace: shop}
@@ -8,7 +8,6 @@ spec:
     metadata: {labels: {app: api}}
     spec:
       topologySpreadConstraints:
-        - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {}}
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway

@@ -61,11 +61,7 @@ fn damage_effect(store: &StorePart<'_>, gone: usize) -> Effect {
     copy_search(store, VolumeFault::Corruption)
         .ranked_backup(gone)
         .map_or_else(total_loss, |copy| {
-            restore_effect(
-                time_to_decide(store),
-                copy.work.into(),
-                copy.loss.requiring([copy.need]).into(),
-            )
+            restore_effect(time_to_decide(store), copy.work, copy.loss.requiring([copy.need]))
         })
 }
 
@@ -145,7 +141,7 @@ pub(crate) fn region_effects(
         let (work, need, loss) = match declared_recovery(lost, store.name(), store) {
             DeclaredRecovery::Unaffected => return None,
             DeclaredRecovery::Gone(need) => return Some(total_loss(need)),
-            DeclaredRecovery::StartEmpty => (store.constant_term(constant::PROVIDER_REPLACEMENT), None, None),
+            DeclaredRecovery::StartEmpty => (store.constant_term(constant::PROVIDER_REPLACEMENT).into(), None, None),
             DeclaredRecovery::Promote(copy) | DeclaredRecovery::Restore(copy) => {
                 (copy.work, Some(copy.need), Some(copy.loss).filter(|_| !store.cache))
             }
@@ -158,7 +154,7 @@ pub(crate) fn region_effects(
         } else {
             recovery.serves.clone().then(work)
         };
-        Some(Effect::new(outage.requiring(need.clone())).with_loss(loss.map(|loss| loss.requiring(need).into())))
+        Some(Effect::new(outage.requiring(need.clone())).with_loss(loss.map(|loss| loss.requiring(need))))
     };
     system
         .standalone_stores()

@@ -5,14 +5,14 @@ use super::times::{failover_loss, failover_time, has_helper, helper_return, resp
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Role, Term};
 use crate::assess::requirement::RecoveryResource::{Placement, Standby, Volume};
-use crate::assess::requirement::Requirement;
+use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::scenarios::backup::{intact_data, unrestorable};
 use crate::assess::scenarios::case::Effect;
 use crate::assess::scenarios::decision::restore_or_repair;
 use crate::assess::scenarios::hit::Hit;
 use crate::assess::scenarios::rescheduling::replication_requirement;
 use crate::assess::scenarios::system::{StorePart, SystemPart};
-use crate::assess::scenarios::worst_case::tolerable_return;
+use crate::assess::scenarios::worst_case::{is_tolerable, tolerable_return};
 use crate::assess::scenarios::{commits, managed, restores, service};
 use crate::assess::survival::declared::{CopySearch, DECLARED};
 use crate::assess::survival::volumes::{VolumeFault, volume_requirement};
@@ -45,7 +45,7 @@ pub(crate) fn loss_effect(store: &StorePart<'_>, hit: Hit<'_>) -> Effect {
 pub(crate) fn pod_loss_effect(pods: &SystemPart<'_, Service>, hit: Hit<'_>) -> Effect {
     let plain = service::loss_effect(pods, hit);
     let Some(store) = pods.system.store_written_by(pods) else {
-        return plain;
+        return peer_effect(pods, hit, &plain).unwrap_or(plain);
     };
     let mut effect = store_effect(&store.with_region(pods.region), hit, Some(&plain));
 
@@ -62,6 +62,13 @@ pub(crate) fn pod_loss_effect(pods: &SystemPart<'_, Service>, hit: Hit<'_>) -> E
         effect.outage = effect.outage.requiring([need]);
     }
     effect
+}
+
+/// A peer serves for as long as its store does. The data loss is reported once, for the store's first service.
+fn peer_effect(pods: &SystemPart<'_, Service>, hit: Hit<'_>, plain: &Effect) -> Option<Effect> {
+    let store = pods.system.store_with_peer(pods)?;
+    let effect = store_effect(&store.with_region(pods.region), hit, Some(plain));
+    Some(Effect { loss: None, ..effect })
 }
 
 fn open_step(need: Requirement) -> Derivation {
@@ -117,7 +124,7 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
             ));
             Effect::new(open.clone()).with_loss(open)
         }
-        Some(_) | None => StoreFault::worst_effect(store, &members, hit, pods),
+        Some(_) | None => placed_effect(store, &members, hit, pods),
     };
     let at = store.field_path("assumptions");
     effect.outage = effect
@@ -128,7 +135,28 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
         .outage
         .requiring(of_pods.filter(|it| it.resource == Placement && !it.is_unmet()).cloned());
     effect.loss = effect.loss.filter(|_| !store.cache);
+    if store.fsync_off && !matches!(hit, Hit::Primaries(_)) {
+        return commits::without_fsync(effect, &store.field_path("fsyncOff"));
+    }
     effect
+}
+
+/// An unknown spread leaves the verdict open only if it matters: the worst placement may meet the objectives too.
+fn placed_effect(store: &StorePart<'_>, members: &MemberGroup<'_>, hit: Hit<'_>, pods: Option<&Effect>) -> Effect {
+    let effect = StoreFault::worst_effect(store, members, hit, pods);
+    let rests_on_placement = effect
+        .outage
+        .requirements()
+        .any(|need| need.resource == Placement && need.status == RequirementStatus::Unknown);
+    let Some(together) = members.without_unknown_spread().filter(|_| rests_on_placement) else {
+        return effect;
+    };
+    let worst = StoreFault::worst_effect(store, &together, hit, pods);
+    if is_tolerable(store, hit.scenario(), &worst) {
+        worst
+    } else {
+        effect
+    }
 }
 
 /// One placement of a fault in one store.
@@ -383,6 +411,7 @@ impl StoreFault<'_> {
         let votes = self.store.needs_majority() || self.store.run_by == Some(RunBy::RedisCluster);
         let risk = match members.lost {
             _ if shards == 1 => return None,
+            _ if self.store.shards_apart && self.hit.takes_one_domain() => return None,
             lost if lost >= self.group.size / shards => "every instance of a shard",
             lost if votes && lost * 2 >= shards => "half of the voters",
             _ => return None,
@@ -479,8 +508,12 @@ impl StoreFault<'_> {
         let clause = &self.members.clause;
         let by_people = |what: &str| {
             let step = store.constant_term(constant::INTERVENTION);
-            response_time(self.store)
-                .then(step.with_description(format!("the on-call engineer {what}, because {clause}")))
+            let mut step = step.with_description(format!("the on-call engineer {what}, because {clause}"));
+            // A standby would have taken over, so a remediation may add one.
+            if store.members == Some(1) {
+                step = step.with_input(&store.field_path("members"), 1);
+            }
+            response_time(self.store).then(step)
         };
         let is_operated = store.is_operated();
         let start = if is_operated {
@@ -526,7 +559,7 @@ impl StoreFault<'_> {
                 Some(copy.work.requiring([copy.need.clone()])),
                 copy.loss.requiring([copy.need]),
             ),
-            Err(missing) => (None, unrestorable(need.clone()).requiring([missing])),
+            Err(missing) => (None, unrestorable(need.clone()).requiring([missing]).into()),
         };
         let zones = &store.region.spec.zones;
         let replacement = store.vendor().map(|it| it.offer().replacement);
@@ -538,12 +571,9 @@ impl StoreFault<'_> {
             let refill = work.filter(|_| replacement == Some(Replacement::StartsEmpty));
             refill.into_iter().fold(self.replacement_time(), Derivation::then)
         } else {
-            let work = work.filter(|_| has_zone).map(|work| {
-                let what = format!("{}, because {}", work.what, need.reason);
-                work.with_description(what).into()
-            });
+            let work = work.filter(|_| has_zone).map(|work| work.because(&need.reason));
             response_time(self.store).then(restore_or_repair(store, work, self.repair_step(need)))
         };
-        Effect::new(outage).with_loss(Derivation::from(loss))
+        Effect::new(outage).with_loss(loss)
     }
 }

@@ -7,7 +7,7 @@ use crate::assess::counts::describe_share;
 use crate::assess::requirement::RecoveryResource::Placement;
 use crate::assess::requirement::Requirement;
 use crate::assess::scenarios::hit::{CopyPlacement, Hit};
-use crate::assess::scenarios::rescheduling::remaining_pods;
+use crate::assess::scenarios::rescheduling::{max_pods_in_domains, remaining_pods};
 use crate::assess::scenarios::system::StorePart;
 use crate::assess::survival::neighbours::LostPlaces;
 use crate::assess::survival::placement::PodSite;
@@ -75,6 +75,11 @@ impl<'a> StoreHit<'a> {
         }
     }
 
+    /// Whether it takes no more than one zone does.
+    pub(super) const fn takes_one_domain(&self) -> bool {
+        matches!(self.hit, Hit::Primaries(1) | Hit::Nodes(1) | Hit::Zones([_]))
+    }
+
     pub(super) const fn domain(&self) -> &'static str {
         if matches!(self.hit, Hit::Zones(_)) {
             "zone"
@@ -101,6 +106,7 @@ impl<'a> StoreHit<'a> {
 }
 
 /// The members of a store, or one of its helpers.
+#[derive(Clone)]
 pub(super) struct MemberGroup<'a> {
     at: Path,
     noun: &'static str,
@@ -161,6 +167,7 @@ impl<'a> MemberGroup<'a> {
         let spread = StoreSpread {
             nodes: store.spread.nodes.or(usual),
             zones: store.spread.zones.or(usual),
+            ..store.spread
         };
         Self {
             shards,
@@ -259,7 +266,7 @@ impl<'a> MemberGroup<'a> {
     }
 
     fn most_pods(&self, store: &StorePart<'_>, hit: Hit<'_>) -> usize {
-        let lost = self.workloads.iter().map(|(service, profile, running)| {
+        let lost_of = |(service, profile, running): &(&Service, PodProfile, u64)| {
             let intact = PodSite::intact(profile, store.region);
             let site = match hit {
                 Hit::Zones(lost_zones) => PodSite { lost_zones, ..intact },
@@ -268,52 +275,113 @@ impl<'a> MemberGroup<'a> {
                     ..intact
                 },
             };
-            site.fault()
-                .map_or(0, |_| running.saturating_sub(remaining_pods(service, site, *running)))
-        });
-        lost.sum::<u64>() as usize
+            let left = site
+                .fault()
+                .map_or(*running, |_| remaining_pods(service, site, *running));
+            running.saturating_sub(left) as usize
+        };
+        let lost = Vec::from_iter(self.workloads.iter().map(lost_of));
+        let mut most = lost.iter().sum::<usize>();
+        let Hit::Nodes(count) = hit else { return most };
+
+        // A node lies in one zone, so it has no pods of the workloads that are pinned to another.
+        let lost_in = |zone: &String| {
+            let each = self.workloads.iter().zip(&lost);
+            let there = each.filter(|((_, profile, _), _)| profile.may_occupy(store.region, zone));
+            there.map(|(_, lost)| lost).sum::<usize>()
+        };
+        let mut by_zone = Vec::from_iter(store.region.spec.zones.iter().map(lost_in));
+        by_zone.sort_unstable_by_key(|lost| Reverse(*lost));
+        if !by_zone.is_empty() {
+            most = most.min(by_zone.iter().take(count).sum());
+        }
+        if store.spread.nodes == Some(SpreadRule::Required) {
+            most = most.min(count * self.shards);
+        }
+        most
     }
 
-    /// A preferred or unknown spread counts as followed, with an assumption or an open question.
-    fn most_by_spread(&self, store: &StorePart<'_>, hit: &StoreHit<'_>) -> (usize, Option<Requirement>) {
+    /// The number of zones among which the group is spread.
+    fn zone_count(&self, store: &StorePart<'_>) -> usize {
         let listed = store.region.spec.zones.len();
         let zones = if listed == 0 || store.vendor().is_some() {
             listed.max(USUAL_ZONES)
         } else {
             listed
         };
-        let even = CopyPlacement::Spread(self.size, zones).max_lost(hit.hit);
+        self.spread.zone_count.map_or(zones, |count| zones.min(count as usize))
+    }
+
+    /// The rules that limit what a fault takes, each with its limit. One node may hold all that its zone may hold.
+    fn spread_limits(&self, store: &StorePart<'_>, hit: Hit<'_>) -> Vec<(Option<SpreadRule>, usize)> {
+        let most = |lost: usize, domains: usize, skew: Option<u32>| {
+            let skew = skew.unwrap_or(1).max(1).into();
+            max_pods_in_domains(self.size as u64, lost as u64, domains as u64, skew) as usize
+        };
+        let by_zones = |lost| {
+            let limit = most(lost, self.zone_count(store), self.spread.zone_skew);
+            (self.spread.zones, limit)
+        };
+        match hit {
+            Hit::Zones(lost) => vec![by_zones(lost.len())],
+            Hit::Nodes(_) | Hit::Primaries(_) if self.spread.nodes == Some(SpreadRule::Together) => Vec::new(),
+            Hit::Nodes(count) | Hit::Primaries(count) => {
+                // The cluster is assumed to have as many nodes as the group has members.
+                let by_nodes = (self.spread.nodes, most(count, self.size, self.spread.node_skew));
+                vec![by_nodes, by_zones(count)]
+            }
+        }
+    }
+
+    /// The group under the worst placement, as if no rule of unknown effect kept it apart.
+    pub(super) fn without_unknown_spread(&self) -> Option<Self> {
+        let is_unknown = self.spread.nodes.is_none() || self.spread.zones.is_none();
+        let spread = StoreSpread {
+            nodes: self.spread.nodes.or(Some(SpreadRule::Unconstrained)),
+            zones: self.spread.zones.or(Some(SpreadRule::Unconstrained)),
+            ..self.spread
+        };
+        (is_unknown && self.workloads.is_empty()).then(|| Self { spread, ..self.clone() })
+    }
+
+    /// A preferred or unknown spread counts as followed, with an assumption or an open question.
+    fn most_by_spread(&self, store: &StorePart<'_>, hit: &StoreHit<'_>) -> (usize, Option<Requirement>) {
+        let even = CopyPlacement::Spread(self.size, self.zone_count(store)).max_lost(hit.hit);
         let named = BTreeSet::from_iter(self.places.iter().filter_map(|place| place.zone.as_ref()));
         // Members in different zones share no node.
-        let over_zones = self.spread.zones.filter(|_| self.size <= zones);
-        let rule = match (hit.hit, self.spread.nodes, over_zones) {
-            _ if even == self.size || named.len() == self.size => return (even, None),
-            (Hit::Zones(_), ..) => self.spread.zones,
-            (_, Some(SpreadRule::Required), _) => self.spread.nodes,
-            (_, _, Some(SpreadRule::Required | SpreadRule::Preferred)) => over_zones,
-            (_, nodes, _) => nodes,
+        if even == self.size || named.len() == self.size {
+            return (even, None);
+        }
+
+        // The lowest limit decides, and of equal limits the one that rests on the least doubt.
+        let doubt_rank = |rule: Option<SpreadRule>| match rule {
+            Some(SpreadRule::Required) => Some(0),
+            Some(SpreadRule::Preferred) => Some(1),
+            None => Some(2),
+            Some(SpreadRule::Together | SpreadRule::Unconstrained) => None,
         };
+        let limits = self.spread_limits(store, hit.hit).into_iter();
+        let ranked = limits.filter_map(|(rule, most)| Some((most, doubt_rank(rule)?, rule)));
+        let Some((most, _, rule)) = ranked.min_by_key(|(most, rank, _)| (*most, *rank)) else {
+            return (self.size, None);
+        };
+
         let at = self.spread_field(hit);
         let domain = hit.domain();
         let subject = format!("the {}s of {}", self.noun, store.name());
-        match rule {
-            Some(SpreadRule::Required) => (even, None),
-            Some(SpreadRule::Preferred) => (
-                even,
-                Some(Placement.assumed(
-                    &at,
-                    format!("{subject} are spread over {domain}s, although that is only preferred"),
-                )),
-            ),
-            Some(SpreadRule::Together | SpreadRule::Unconstrained) => (self.size, None),
+        let doubt = match rule {
+            _ if most == self.size => None,
+            Some(SpreadRule::Preferred) => {
+                let assumption = format!("{subject} are spread over {domain}s, although that is only preferred");
+                Some(Placement.assumed(&at, assumption))
+            }
             None => {
                 let fix = format!("set `{at}: required` if they are kept apart, or list their `places`");
-                (
-                    even,
-                    Some(Placement.unknown(&at, format!("the {domain}s of {subject} are unknown"), fix)),
-                )
+                Some(Placement.unknown(&at, format!("the {domain}s of {subject} are unknown"), fix))
             }
-        }
+            Some(SpreadRule::Required | SpreadRule::Together | SpreadRule::Unconstrained) => None,
+        };
+        (most, doubt)
     }
 }
 
@@ -337,6 +405,7 @@ pub(super) fn helper_losses(store: &StorePart<'_>, role: HelperRole, hit: &Store
             let spread = StoreSpread {
                 nodes: helper.spread.nodes.or(usual),
                 zones: helper.spread.zones.or(usual),
+                ..helper.spread
             };
             MemberGroup::new(at, noun, size, &helper.places, spread).after(store, hit)
         })

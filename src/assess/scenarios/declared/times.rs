@@ -2,7 +2,7 @@
 
 use super::members::{GroupLoss, StoreHit, helper_losses};
 use crate::assess::constants as constant;
-use crate::assess::derivation::{Derivation, Term};
+use crate::assess::derivation::{Derivation, Term, UNSET};
 use crate::assess::requirement::RecoveryResource::Standby;
 use crate::assess::scenarios::hit::Hit;
 use crate::assess::scenarios::system::StorePart;
@@ -265,7 +265,12 @@ pub(super) fn failover_loss(store: &StorePart<'_>, lost: usize, keeps_majority: 
     let replica = store
         .replicates()
         .then(|| Standby.met(&store.field_path("replication"), "a replica is left"));
-    stated_or(usual.with_description(what), &store.field_path("lag"), store.lag)
+    let at = store.field_path("lag");
+    if store.unlimited_lag && store.lag.is_none() {
+        let lag = store.constant_term(constant::REDIS_LAG).with_input(&at, UNSET);
+        return lag.requiring(replica).into();
+    }
+    stated_or(usual.with_description(what), &at, store.lag)
         .requiring(replica)
         .into()
 }

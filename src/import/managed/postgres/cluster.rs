@@ -29,6 +29,10 @@ pub(super) fn convert_cluster(
     let name = store.object.as_deref().unwrap_or_default();
     let cluster = objects.find("Cluster", name);
     check_state(cluster)?;
+    if store.shares_archive {
+        let reason = "another Cluster writes to the same archive; give each its own `serverName`, and import again";
+        return Err(Misfit(reason.to_owned()));
+    }
     let written = WrittenObject::read(objects, "Cluster", name)?;
     let mut takeover = ClusterTakeover {
         name: name.to_owned(),

@@ -23,10 +23,12 @@ use crate::import::writing::CommentedYaml;
 use takeover::ClusterTakeover;
 
 /// What the user must know about every takeover.
-const ADVICE: [&str; 2] = [
+const ADVICE: [&str; 3] = [
     "Deleting a Cluster deletes its volumes. Before you remove a Cluster, ObjectStore or ScheduledBackup from Helm, \
      Flux or Argo CD, stop that tool from deleting it: follow docs/guides/take-over-cloudnative-pg.md. Never run \
      `helm uninstall`.",
+    "A Cluster that was deleted and is applied again runs its original `bootstrap`, and takes writes without your \
+     data. Use the guided restore of docs/restore.md instead.",
     "To get the database alerts, add `monitoring: {runbooks: URL}`, with the address at which you publish the rendered \
      runbooks.",
 ];

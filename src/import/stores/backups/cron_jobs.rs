@@ -8,6 +8,7 @@ use super::dump_targets::DumpTargets;
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
 use super::possible::{BackupReach, PossibleBackup};
 use super::unread::STATE_AGE;
+use crate::blueprint::doubts::Doubt;
 use crate::blueprint::units::Duration;
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
@@ -48,6 +49,10 @@ pub(super) fn read_cron_jobs(
     let databases = std::cell::LazyCell::new(|| database_claims(objects, draft));
     let mut candidates = Vec::new();
     for (service, workload) in draft.services.iter().filter(|(_, workload)| workload.kind != "Job") {
+        // The labels of hagen's own pods tell more than their scripts.
+        if workload.rendered().is_some() {
+            continue;
+        }
         let is_cron_job = workload.kind == "CronJob";
         if !is_cron_job && !workload.pod["containers"].items().iter().any(is_backup_container) {
             continue;
@@ -129,6 +134,18 @@ fn database_claims(objects: &NamespaceObjects<'_>, draft: &Draft<'_>) -> BTreeSe
         }
     }
     claims
+}
+
+/// The backup that a CronJob takes, as far as its schedule and its status tell.
+pub(super) fn scheduled_backup(objects: &NamespaceObjects<'_>, workload: &ImportedWorkload) -> FoundBackup {
+    let object = objects.find(&workload.kind, &workload.name);
+    let origin = Origin::new(&workload.kind, &workload.name, "");
+    let mut backup = FoundBackup::scheduled(origin, str_or_empty(&object["spec"]["schedule"]));
+    if object["spec"]["suspend"] == true {
+        backup.reject("its CronJob is suspended", "spec.suspend", "set it to false");
+    }
+    apply_status(&mut backup, object, objects);
+    backup
 }
 
 /// Only an object from a cluster has a status to go by.
@@ -263,15 +280,7 @@ impl BackupCronJob<'_> {
     }
 
     fn new_backup(&self) -> FoundBackup {
-        let kind = &self.workload.kind;
-        let name = &self.workload.name;
-        let object = self.objects.find(kind, name);
-        let mut backup = FoundBackup::scheduled(Origin::new(kind, name, ""), str_or_empty(&object["spec"]["schedule"]));
-        if object["spec"]["suspend"] == true {
-            backup.reject("its CronJob is suspended", "spec.suspend", "set it to false");
-        }
-        apply_status(&mut backup, object, self.objects);
-        backup
+        scheduled_backup(self.objects, self.workload)
     }
 
     /// The error is the evidence that is missing.
@@ -312,8 +321,13 @@ impl BackupCronJob<'_> {
             backup
                 .assumptions
                 .push(format!("{name}: it has no database besides those that {job} dumps"));
+            // The variables of a plain server name the database that it creates, and the job dumps that one.
+            if target.spec.services.is_empty() {
+                backup.spec.doubts.push(Doubt::OneDatabase);
+            }
         }
         if dump.hides_failure {
+            backup.spec.doubts.push(Doubt::HiddenFailure);
             let job = &self.workload.name;
             backup.assumptions.push(format!(
                 "{}: its dumps succeed, although {job} hides a failure (BK020)",

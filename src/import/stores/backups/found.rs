@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::blueprint::cron::{refusal_by_kubernetes, schedule_gap};
 use crate::blueprint::declared_stores::DeclaredBackup;
 use crate::import::objects::NamespaceObjects;
 use crate::import::origins::Origin;
+use crate::knowledge::backup_timing::{BackupTiming, ScheduleDialect};
+use crate::scan::placeholders::has_template_marker;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum BackupSubject {
@@ -41,16 +42,16 @@ impl FoundBackup {
             ..Self::default()
         };
         backup.advise("maxAge", "spec.schedule", "run the backup more often");
-        match schedule_gap(schedule) {
-            Ok(None) => backup.reject("its schedule never fires", "spec.schedule", "name a day that exists"),
-            Ok(_) if refusal_by_kubernetes(schedule).is_some() => {
-                backup.reject(
-                    "Kubernetes refuses its schedule",
-                    "spec.schedule",
-                    "use numbers, with 0 for Sunday",
-                );
-            }
-            gap => backup.spec.max_age = gap.ok().flatten(),
+        if has_template_marker(schedule) || schedule.is_empty() {
+            return backup;
+        }
+        match BackupTiming::read(schedule, ScheduleDialect::Kubernetes) {
+            BackupTiming::Every(gap) => backup.spec.max_age = Some(gap),
+            BackupTiming::Never(problem) => backup.reject(
+                &format!("its schedule never fires: {problem}"),
+                "spec.schedule",
+                "use a schedule such as `0 3 * * *`, with numbers for days and months",
+            ),
         }
         backup
     }

@@ -6,6 +6,7 @@ mod found;
 mod listed;
 mod longhorn;
 mod possible;
+mod rendered;
 mod subjects;
 mod unread;
 mod velero;
@@ -37,6 +38,7 @@ pub(in crate::import) fn import_backups(namespaces: &[NamespaceObjects<'_>], dra
     for (objects, draft) in namespaces.iter().zip(&*drafts) {
         let mut found = BackupFindings::default();
         candidates.extend(cron_jobs::read_cron_jobs(objects, draft, &mut found));
+        rendered::read_rendered_backups(objects, draft, &mut found);
         velero::read_schedules(objects, draft, &mut found);
         longhorn::read_recurring_jobs(objects, draft, &mut found);
         listed::read_listed(objects, draft, &mut found);
@@ -60,10 +62,10 @@ fn write_findings(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>, mut fou
         let is_local = (spec.in_cluster || spec.claim.is_some(), spec.unlocated);
         (
             spec.unusable.is_some(),
-            spec.max_age.is_none(),
+            spec.longest_age().is_none(),
             is_local,
             spec.region.as_ref().is_none_or(|region| *region == home),
-            spec.max_age,
+            spec.longest_age(),
         )
     });
     let mut seen = BTreeSet::new();

@@ -43,7 +43,9 @@ pub(super) fn add_origins(group: &mut ServerGroup<'_>) {
         ("members", at("spec.replicas").advice(&redundancy)),
         (
             "backups",
-            at("").advice("add a dump CronJob or a Velero Schedule that covers it"),
+            at("").advice(
+                "add a dump CronJob or a Velero Schedule that covers it; the RPO cannot be shorter than its interval",
+            ),
         ),
     ];
     if group.spec.volume.is_some() {

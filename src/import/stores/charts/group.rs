@@ -9,6 +9,7 @@ use crate::import::origins::Origin;
 use crate::import::stores::host_index::HostIndex;
 use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::image::image_program;
+use crate::kubernetes::rendered_pods::RenderedRole;
 use crate::scan::containers::{ContainerText, ServerSettings};
 use crate::scan::stores::servers::started_programs;
 
@@ -98,8 +99,13 @@ pub(super) fn group_servers<'a>(
     let mut leaders = Vec::new();
     for (at, server) in servers.iter().enumerate() {
         let scope = server.main.variable("PATRONI_SCOPE").or(server.main.variable("SCOPE"));
-        let peer = scope
-            .filter(|_| runs_patroni(server))
+        // hagen renders a StatefulSet for each Redis server, and its start script chooses the primary.
+        let rendered = server.workload.rendered();
+        let instance = rendered
+            .filter(|pod| pod.role == RenderedRole::RedisServer)
+            .map(|pod| pod.instance);
+        let peer = instance
+            .or(scope.filter(|_| runs_patroni(server)))
             .map(|scope| *scopes.entry(scope).or_insert(at));
         let named = followed[at].iter().flat_map(|host| index.resolve(host));
         let named = named.filter(|other| servers[*other].engine.family == server.engine.family);

@@ -5,20 +5,25 @@ mod group;
 mod postgres;
 mod quorum;
 mod redis;
+mod rendered;
 pub(in crate::import) mod server;
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::host_index::HostIndex;
+use super::lasting_volumes::lasting_volumes;
 use crate::blueprint::declared_stores::{FailoverMode, HelperRole, SpreadRule, StoreHelper, StoreSpread};
-use crate::blueprint::raw::{Name, SpreadMode};
+use crate::blueprint::doubts::Doubt;
+use crate::blueprint::raw::Name;
 use crate::blueprint::volume_claims::own_claim_name;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::NamespaceObjects;
 use crate::import::origins::{Origin, Origins, helm_release};
 use crate::import::places::PodsByLabel;
 use crate::knowledge::engines::EngineFamily;
+use crate::kubernetes::pod_group::PodGroup;
+use crate::kubernetes::scheduling::{PodDomain, SchedulingFields};
 use crate::path;
 use crate::scan::containers::{ContainerView, ServerSettings};
 use group::{ServerGroup, group_servers};
@@ -46,22 +51,70 @@ pub(in crate::import) fn import_workload_stores(objects: &NamespaceObjects<'_>, 
                 if let Some(stray) = strays.first().filter(|_| group.sentinels.is_empty()) {
                     doubt_failover(&mut group, stray);
                 }
-                redis::read_redis(&mut group, created.get(&at).copied());
+                let replicas = rendered::count_shard_replicas(&group).or(created.get(&at).copied());
+                redis::read_redis(&mut group, replicas);
             }
             EngineFamily::Mysql | EngineFamily::Mongo | EngineFamily::Other => quorum::read_quorum(&mut group),
         }
         if !group.sentinels.is_empty() {
             add_sentinels(objects, &pods, &mut group);
         }
+        // A Sentinel saves only what it has learnt, and learns that again from the servers and the other Sentinels.
+        for sentinel in &group.sentinels {
+            for volume in lasting_volumes(objects, sentinel.service, sentinel.workload) {
+                if let Some(claim) = volume.key {
+                    draft.claim_protection.entry(claim).or_default().scratch = true;
+                }
+            }
+        }
         quorum::read_seal(&mut group);
+        rendered::read_rendered(&mut group);
+        read_joint_spread(objects, &mut group);
+        doubt_branched_settings(&mut group);
         advice::add_origins(&mut group);
-        let name = draft.store_name(group.writer.service);
+        // The servers of a rendered Redis are numbered, and none of them stands for the whole.
+        let instance = group.writer.workload.rendered().filter(|_| !group.replicas.is_empty());
+        let name = draft.store_name(instance.map_or(group.writer.service, |pod| pod.instance));
         record_origins(&mut draft.origins, &name, &group);
         draft.stores.push(ImportedStore {
             name,
             spec: group.spec,
             ..ImportedStore::default()
         });
+    }
+}
+
+/// Records an anti-affinity that keeps the pods of several workloads on different nodes. The rules of each workload
+/// alone do not show that.
+fn read_joint_spread(objects: &NamespaceObjects<'_>, group: &mut ServerGroup<'_>) {
+    let are_apart = |servers: &Vec<&StoreServer<'_>>| {
+        let mut pods = PodGroup::default().in_namespace(Some(objects.namespace));
+        for server in servers {
+            pods.labels
+                .extend(PodGroup::from_template(&server.workload.labels).labels);
+        }
+        servers.iter().all(|server| {
+            let fields = SchedulingFields::from_pod(&server.workload.pod);
+            fields.rules(&pods).is_exclusive(PodDomain::Node)
+        })
+    };
+    if !group.replicas.is_empty() && rendered::servers_by_shard(group).iter().all(are_apart) {
+        group.spec.spread.nodes = Some(SpreadRule::Required);
+    }
+}
+
+/// hagen reads a start script without running it. Its own scripts are known to take the settings of their files.
+fn doubt_branched_settings(group: &mut ServerGroup<'_>) {
+    const PROTECTIONS: [&str; 5] = [
+        "appendonly",
+        "min-replicas-to-write",
+        "min-slaves-to-write",
+        "synchronous_mode",
+        "synchronous_standby_names",
+    ];
+    let writer = group.writer;
+    if writer.workload.rendered().is_none() && ServerSettings::new(writer.views()).has_branched(&PROTECTIONS) {
+        group.spec.doubts.push(Doubt::ScriptBranch);
     }
 }
 
@@ -137,18 +190,12 @@ fn add_sentinels<'a>(objects: &NamespaceObjects<'a>, pods: &PodsByLabel<'a>, gro
         places.extend(ready.into_iter().flatten());
         members += server.pods();
     }
-    let rule = |key: &str| {
-        let mode = first.fields.get("spread").filter(|_| all.len() == 1)?[key].clone();
-        Some(match serde_json::from_value(mode).ok()? {
-            SpreadMode::Hard => SpreadRule::Required,
-            SpreadMode::Soft => SpreadRule::Preferred,
-            SpreadMode::None => SpreadRule::Unconstrained,
-        })
-    };
-    let spread = StoreSpread {
-        nodes: rule("node"),
-        zones: rule("zone"),
-    };
+    // The rules of one workload say nothing about the Sentinels of another.
+    let mut spread = StoreSpread::default();
+    if all.len() == 1 {
+        let pods = PodGroup::from_template(&first.labels).in_namespace(Some(objects.namespace));
+        spread = SchedulingFields::from_pod(&first.pod).spread(&pods).into();
+    }
     let helper = StoreHelper {
         role: HelperRole::Sentinels,
         members: Some(members),

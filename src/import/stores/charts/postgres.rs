@@ -2,12 +2,20 @@
 
 use super::group::{ServerGroup, runs_patroni};
 use crate::blueprint::declared_stores::{FailoverMode, ReplicationMode, RunBy};
+use crate::blueprint::postgres_settings::parse_bool;
 use crate::blueprint::units::Duration;
 use crate::scan::containers::ServerSettings;
 
 pub(super) fn read_postgres(group: &mut ServerGroup<'_>) {
     let writer = group.writer;
     let settings = ServerSettings::new(writer.views());
+    if let Some(fsync) = settings
+        .find(&["fsync"])
+        .filter(|found| parse_bool(found.word(0)) == Some(false))
+    {
+        group.spec.fsync_off = true;
+        group.origins.insert("fsyncOff", fsync.origin.advice("turn `fsync` on"));
+    }
     if group.pods() < 2 {
         return;
     }

@@ -2,6 +2,7 @@
 
 use super::group::ServerGroup;
 use crate::blueprint::declared_stores::{FailoverMode, MemberVolume, ReplicationMode, RunBy};
+use crate::blueprint::doubts::Doubt;
 use crate::blueprint::units::Duration;
 use crate::scan::containers::{ContainerView, ServerSettings};
 
@@ -9,7 +10,8 @@ use crate::scan::containers::{ContainerView, ServerSettings};
 const DEFAULT_MAX_LAG_SECONDS: u32 = 10;
 const BITNAMI_SENTINEL: [(&str, &str); 2] = [("DOWN_AFTER_MILLISECONDS", "60000"), ("QUORUM", "2")];
 
-/// `created_replicas` are the replicas of each shard that a job asks for when it creates the cluster.
+/// `created_replicas` are the replicas of each shard that the labels show, or that a job asks for when it creates the
+/// cluster.
 pub(super) fn read_redis(group: &mut ServerGroup<'_>, created_replicas: Option<u32>) {
     let writer = group.writer;
     let settings = ServerSettings::new(writer.views());
@@ -80,6 +82,11 @@ fn read_persistence(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) 
         group.assume("a crash may lose the writes since its last snapshot, as no `appendonly yes` was found");
     } else if writer.volumes.len() == writer.data_volumes().len() {
         group.spec.cache = true;
+        // A blueprint has said what hagen's own Redis is for.
+        group
+            .spec
+            .doubts
+            .extend(writer.workload.rendered().is_none().then_some(Doubt::Cache));
         group.assume("it is a cache and may start empty, since it saves nothing that outlives a pod");
     }
 }

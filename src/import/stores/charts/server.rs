@@ -34,9 +34,12 @@ impl<'a> StoreServer<'a> {
             return None;
         }
         // A server behind an application's container is a private sidecar, and the workload stays an application.
-        let first = array_or_empty(&workload.pod["containers"])
-            .iter()
-            .find(|container| !is_tool(*container))?;
+        let own_server = workload.rendered().and_then(|pod| pod.role.server());
+        let is_first = |container: &&Value| match own_server {
+            Some((_, name)) => container["name"] == name,
+            None => !is_tool(*container),
+        };
+        let first = array_or_empty(&workload.pod["containers"]).iter().find(is_first)?;
         let server = ServerPod::read(workload.pod_in(objects), &objects.finder(), first)?;
         Some(Self {
             service,

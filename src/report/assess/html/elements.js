@@ -67,8 +67,9 @@ const figuresOf = (rows) => rows.flatMap((row) => [row.outage, row.loss]).filter
 
 /** Sorts the worst verdict first, then the figure that uses most of its target. */
 function byUrgency(one, other) {
-  const rank = ({ standing, time, target }) => [
+  const rank = ({ standing, exactStanding = standing, time, target }) => [
     standing,
+    exactStanding,
     BOUNDS.indexOf(time.bound),
     target ? time.worst / Math.max(target.seconds, 0.001) : 0,
     time.worst,

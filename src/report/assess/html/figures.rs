@@ -64,7 +64,9 @@ fn figure_json(figure: &Figure, shared: &mut ValueInterner) -> Value {
         "targetText": figure.target.as_ref().map(|target| target.seconds.to_string()),
         "verdict": figure.verdict,
         "standing": figure.shown_standing() as u8,
-        "verdictText": words::verdict_label(figure.shown_standing(), false),
+        // Of two conditional passes, the one that fails the run comes first.
+        "exactStanding": figure.standing() as u8,
+        "verdictText": words::verdict_mark([figure]),
         "tone": verdict_class(figure.shown_standing()),
         "isGuessed": words::is_guessed(figure),
         "guesses": figure.guesses,
@@ -73,7 +75,7 @@ fn figure_json(figure: &Figure, shared: &mut ValueInterner) -> Value {
     })
 }
 
-/// The tags that qualify a `PASS*`.
+/// The tags that qualify a `PASS*` or a `PASS†`.
 fn row_conditions(row: &Row) -> Vec<String> {
     let mut tags = Vec::new();
     for (_, figure) in row.figures() {

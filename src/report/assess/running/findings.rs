@@ -203,7 +203,8 @@ impl<'a> FindingWriter<'a> {
                 let fix = format!(
                     "measure the replication lag and set `{at}` in an overlay, or set `cache: true` for a cache"
                 );
-                let fix = at.starts_with(&crate::path!["stores"]).then_some(fix);
+                let general = at.starts_with(&crate::path!["stores"]).then_some(fix);
+                let fix = self.names.advice(&at).or(general);
                 return (format!("{what}, and nothing limits the data loss"), fix, vec![at]);
             }
             CauseKind::Endless => what.clone(),
@@ -233,14 +234,23 @@ impl<'a> FindingWriter<'a> {
         let advice = fields.first().and_then(|at| self.names.advice(at));
         // A remediation is one of the whole figure, so it may belong to something that the items call.
         let is_own = cause.own.time == cause.figure.derivation.time;
-        match cause
-            .figure
-            .remediations
-            .as_ref()
+        let remediations = cause.figure.remediations.as_ref();
+        let change = remediations
             .and_then(|found| found.smallest.as_ref())
+            .filter(|_| is_own);
+        if let Some(change) = change
+            && let Some(fix) = self.names.advice_with_value(change)
         {
-            Some(change) if is_own && advice.is_none() => {
-                let fix = format!("set `{}` to {} (result: {})", change.field, change.value, change.time);
+            return (reason, Some(fix), Vec::from_iter(change.field.parse().ok()));
+        }
+        match change {
+            Some(change) if advice.is_none() => {
+                let fix = format!(
+                    "set `{}` to {}, which {}",
+                    change.field,
+                    change.value,
+                    change.describe_effect()
+                );
                 (
                     reason,
                     Some(self.names.reword(&fix)),

@@ -71,7 +71,7 @@ fn describe_replication(store: &DeclaredStore, members: Option<u32>) -> String {
 }
 
 fn describe_backup(name: &str, backup: &DeclaredBackup) -> String {
-    match backup.max_age {
+    match backup.longest_age() {
         _ if backup.unusable.is_some() => format!("{name} (unusable)"),
         Some(age) => format!("{name} (≤ {age:#} old)"),
         None if backup.point_in_time => format!("{name} (point in time)"),

@@ -12,7 +12,7 @@ use crate::diagnostics::Place;
 use crate::document::{Document, Path};
 use crate::import::origins::{LocatedOrigin, LocatedOrigins};
 use crate::report::assess::blocks::ReportBlock;
-use crate::verdict::model::{Assessment, Figure};
+use crate::verdict::model::{Assessment, Change, Figure};
 
 /// The sections whose entries go by their bare names.
 const ITEM_PREFIXES: [&str; 2] = ["services.", "stores."];
@@ -155,6 +155,13 @@ impl ObjectNames<'_> {
     /// The advice for a prefix of the field may be about something else, so only its own counts.
     pub(super) fn advice(self, at: &Path) -> Option<String> {
         self.exact_origin(at)?.origin.advice.clone()
+    }
+
+    /// The advice for the field that `change` sets, completed with the value.
+    pub(super) fn advice_with_value(self, change: &Change) -> Option<String> {
+        let origin = &self.exact_origin(&change.field.parse().ok()?)?.origin;
+        let advice = origin.advice.as_ref().filter(|_| origin.takes_value)?;
+        Some(format!("{advice}: `{}` {}", change.value, change.describe_effect()))
     }
 
     /// The change that meets a need, in the vendor's words if the import has them.

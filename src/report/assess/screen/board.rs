@@ -9,7 +9,7 @@ use crate::assess::time::Bound;
 use crate::report::assess::blocks::{ReportBlock, VerdictCell, cell_texts};
 use crate::report::assess::table::{TableDetail, fault_table};
 use crate::report::assess::{layout, words};
-use crate::verdict::model::{Assessment, Row, Scenario};
+use crate::verdict::model::{Assessment, Figure, Row, Scenario};
 use crate::verdict::standing::Standing;
 
 const COLUMNS: [(&str, &str); 4] = [
@@ -131,8 +131,10 @@ fn worst_cell(entries: &[BoardEntry<'_>], scenario: &str, has_times: bool) -> Ve
         return VerdictCell::plain("-");
     };
     let standing = rows.iter().map(|row| row.standing()).max().unwrap_or_default();
+    let figures = || rows.iter().flat_map(|row| row.figures()).map(|(_, figure)| figure);
+    let label = words::verdict_mark(figures());
     if standing >= Standing::Accepted {
-        return VerdictCell::coloured(words::verdict_label(standing, false), standing);
+        return VerdictCell::coloured(label, standing);
     }
 
     // A component may have only one of the two objectives. Meeting the RTO must not hide that the data is lost, and
@@ -158,13 +160,11 @@ fn worst_cell(entries: &[BoardEntry<'_>], scenario: &str, has_times: bool) -> Ve
         };
     }
 
-    let mut figures = rows.iter().flat_map(|row| row.figures());
-    let tone = if figures.any(|(_, figure)| figure.is_conditional()) {
+    let tone = if figures().any(Figure::is_conditional) {
         Standing::HoldsIf
     } else {
         Standing::Holds
     };
-    let label = words::verdict_label(tone, false);
     match length {
         Some(length) if has_times => VerdictCell::coloured(&format!("{label} ({length})"), tone),
         Some(_) | None => VerdictCell::coloured(label, tone),
@@ -373,7 +373,7 @@ fn describe_scenarios(alike: &[&Scenario]) -> String {
     let titles = Vec::from_iter(alike.iter().map(|scenario| scenario.title));
     format!(
         "{} ({})",
-        words::verdict_label(alike[0].standing(), false),
+        words::verdict_mark(alike.iter().flat_map(|scenario| scenario.figures())),
         titles.join(", ")
     )
 }

@@ -1,4 +1,4 @@
-//! The conditions behind each `PASS*` of the first screen.
+//! The conditions behind each `PASS*` and `PASS†` of the first screen.
 
 use std::collections::BTreeSet;
 
@@ -77,9 +77,13 @@ impl<'a> RowCondition<'a> {
         self.row.standing().max(Standing::HoldsIf)
     }
 
+    fn mark(&self) -> &'static str {
+        words::verdict_mark(self.row.figures().map(|(_, figure)| figure))
+    }
+
     /// Conditions with equal keys differ only in their limits.
-    fn key(&self) -> (Standing, LimitedTime<'a>, Option<String>) {
-        (self.standing(), self.limited, self.objective.clone())
+    fn key(&self) -> (&'static str, LimitedTime<'a>, Option<String>) {
+        (self.mark(), self.limited, self.objective.clone())
     }
 }
 
@@ -107,7 +111,7 @@ pub(super) fn list_conditions(scenario: &Scenario) -> Vec<RowCondition<'_>> {
 pub(super) fn condition_lines(conditions: &[RowCondition<'_>]) -> Vec<String> {
     let mut lines = Vec::new();
     for alike in words::group_by(conditions, |condition| condition.key()) {
-        let label = words::verdict_label(alike[0].standing(), false);
+        let label = alike[0].mark();
         let titles = words::unique(alike.iter().map(|condition| condition.scenario.title));
         lines.push(format!(
             "{label} ({}): {}",

@@ -3,6 +3,7 @@
 mod board;
 mod components;
 mod conditions;
+mod doubts;
 mod fixes;
 mod gaps;
 mod headline;
@@ -74,6 +75,8 @@ impl<'a> ScreenParts<'a> {
         notes.extend(assessment.pending_migrations.iter().map(describe_migration));
         notes.extend(describe_former_source(assessment, blueprint));
         notes.extend(board.other_scenarios());
+        notes.extend(doubts::describe_doubts(blueprint));
+        notes.extend(notes::describe_unrestored_redis(assessment, blueprint));
         notes.extend(board.restore_note());
         notes.extend(notes::describe_single_servers(assessment, blueprint));
         notes.extend(site::describe_only_zone(assessment, blueprint, imported.is_some()));
@@ -148,7 +151,7 @@ impl<'a> ScreenParts<'a> {
         let mut blocks = self.opening_blocks(self.board.html_table());
         blocks.push(ReportBlock::List(self.notes.clone()));
         blocks.push(ReportBlock::Fixes(self.first_fixes(candidates)));
-        blocks.extend(conditions::condition_table(&self.conditions).with_heading("Conditions for PASS*"));
+        blocks.extend(conditions::condition_table(&self.conditions).with_heading("Conditions for PASS* and PASS†"));
         blocks.extend(notes::accepted_risk_table(self.assessment).with_heading("Accepted risks"));
         blocks
     }

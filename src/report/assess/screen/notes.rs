@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::assess::scenarios::REDIS_PRIMARY;
+use crate::assess::scenarios::{REDIS_PRIMARY, REGION_LOSS};
 use crate::assess::time::Bound;
 use crate::blueprint::accepted_risks::AcceptedRisk;
 use crate::blueprint::{Blueprint, ItemRef};
@@ -52,6 +52,33 @@ pub(super) fn describe_single_servers(assessment: &Assessment, blueprint: &Bluep
     Some(format!(
         "A standalone server also stops{length} at every node drain, upgrade or change of its settings: {names}."
     ))
+}
+
+/// The RPO of a lost region counts on the snapshots of a Redis that runs in several regions, but the failover only
+/// sends its clients to the other region's Redis.
+pub(super) fn describe_unrestored_redis(assessment: &Assessment, blueprint: &Blueprint) -> Option<String> {
+    let mut scenarios = assessment.scenarios.iter();
+    let region_loss = scenarios.find(|scenario| scenario.id == REGION_LOSS.id)?;
+    let is_passed = |item: &String| {
+        let rows = region_loss.rows.iter().filter(|row| row.items.contains(item));
+        rows.filter_map(|row| row.loss.as_ref())
+            .any(|loss| matches!(loss.standing(), Standing::Holds | Standing::HoldsIf))
+    };
+    let stores = blueprint.redis.iter().filter(|store| {
+        let regions = blueprint.regions.iter().filter(|region| store.in_region(region));
+        store.is_self_hosted() && store.spec.backup.is_some() && regions.count() > 1
+    });
+    let items = Vec::from_iter(
+        stores
+            .map(|store| ItemRef::Redis(&store.name).to_string())
+            .filter(is_passed),
+    );
+    (!items.is_empty()).then(|| {
+        format!(
+            "A failover does not restore {}. Its RPO holds only if you then restore a snapshot.",
+            words::name_few(&items, items.len())
+        )
+    })
 }
 
 /// Counts the scenarios without an objective, and names only those that can destroy data.

@@ -5,6 +5,7 @@ pub(crate) mod layout;
 use crate::knowledge::catalog::catalog;
 use crate::knowledge::engines::{EngineFamily, KnownEngine, ROLE_VARIABLES, is_dataless_role, lists_word};
 use crate::knowledge::image::image_program;
+use crate::kubernetes::rendered_pods::RenderedPod;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::containers::{
     ContainerText, ContainerView, FindObject, ServerSettings, WorkloadPod, command_line, is_on, is_within,
@@ -153,6 +154,11 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
     }
 
     fn read_any(pod: WorkloadPod<'a, T>, find: FindObject<'_, 'a, T>, first: &T) -> Option<Self> {
+        if let Some(rendered) = RenderedPod::from_labels(pod.object.at("spec.template.metadata.labels")) {
+            return Self::read_rendered(pod, find, rendered)
+                .filter(|server| std::ptr::eq(server.main.container, first));
+        }
+
         let engine = find_engine(first)?;
         let (mut sentinels, others): (Vec<_>, Vec<_>) = ContainerView::read_all(&pod, find, "containers")
             .into_iter()
@@ -174,6 +180,24 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
             .any(is_dataless_role);
 
         (!is_dataless).then_some(server)
+    }
+
+    /// hagen gives the containers of its own servers fixed names.
+    fn read_rendered(pod: WorkloadPod<'a, T>, find: FindObject<'_, 'a, T>, rendered: RenderedPod<'_>) -> Option<Self> {
+        let (engine, container) = rendered.role.server()?;
+        let mut views = ContainerView::read_all(&pod, find, "containers");
+        let mut take = |name: &str| {
+            let at = views.iter().position(|view| view.container.text("name") == name)?;
+            Some(views.remove(at))
+        };
+        Some(Self {
+            engine: KnownEngine::from_name(engine)?,
+            main: take(container)?,
+            is_sentinel: false,
+            sentinel: take("sentinel"),
+            init: ContainerView::read_all(&pod, find, "initContainers"),
+            pod,
+        })
     }
 
     /// Whether a flag, a variable or a file has the words of one of these settings in a row, in any syntax.

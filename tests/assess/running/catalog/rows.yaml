@@ -33,7 +33,8 @@ parts:
     spec:
       replicas: 3
       galera: {enabled: true}
-      topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}]
+      topologySpreadConstraints:
+        - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app.kubernetes.io/instance: db}}}
   innodb: |
     ---
     apiVersion: mysql.oracle.com/v2
@@ -140,7 +141,8 @@ operators:
           spec:
             template:
               spec:
-                topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}]
+                topologySpreadConstraints:
+                  - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db-svc}}}
     sound: holds-if holds-if fails
     edits:
       - ["topology.kubernetes.io/zone", "kubernetes.io/hostname", holds-if fails fails]
@@ -149,7 +151,7 @@ operators:
     objects: ""
     sound: holds holds fails
     edits:
-      - ["maxSkew: 1", "maxSkew: 1, labelSelector: {matchLabels: {app: other}}", holds-if fails fails]
+      - ["app.kubernetes.io/instance: db", "app: other", holds-if fails fails]
       - ["galera", "replication", holds-if holds-if fails]
       - ["enabled: true", "enabled: false", holds-if fails fails]
       - ["enabled: true", "enabled: true, primary: {autoFailover: false}", holds-if holds-if fails]
@@ -191,7 +193,8 @@ operators:
         storage: {type: jbod, volumes: [{type: persistent-claim}]}
         template:
           pod:
-            topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}]
+            topologySpreadConstraints:
+              - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {strimzi.io/cluster: db}}}
       ---
       apiVersion: kafka.strimzi.io/v1
       kind: KafkaTopic

@@ -164,7 +164,7 @@ fn retention_includes_the_defaults_of_each_tool() {
 
 #[test]
 fn only_a_pod_anti_affinity_replaces_that_of_mariadb() {
-    let base = part("mariadb").replace("topologySpreadConstraints", "# topologySpreadConstraints");
+    let base = part("mariadb").replace("topologySpreadConstraints", "ignored");
     let shell = with_dump(&(base + "  affinity: {antiAffinityEnabled: true, nodeAffinity: {}}\n"));
     shell.run("check --files dump.yaml").lacks("PG102");
     shell.edit("dump.yaml", "nodeAffinity", "podAntiAffinity");
@@ -181,6 +181,10 @@ fn a_constraint_spreads_the_proxies_that_it_selects() {
     assert_eq!(zones(spread), "required");
     assert_eq!(zones(&spread.replace("haproxy", "pxc")), zones("size: 2"));
     assert_ne!(zones("size: 2"), "required");
+
+    // Percona's operators add a missing selector.
+    let bare = "size: 2, topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone}]";
+    assert_eq!(zones(bare), "required");
 }
 
 #[test]

@@ -6,7 +6,7 @@ spec:
   instances: 3
   affinity: {topologyKey: topology.kubernetes.io/zone, podAntiAffinityType: required}
   postgresql:
-    parameters: {archive_timeout: 60s}
+    parameters: {archive_timeout: 4min}
     synchronous: {method: any, number: 1}
   storage: {size: 10Gi, storageClass: gp3}
   backup:
@@ -16,7 +16,7 @@ spec:
 apiVersion: postgresql.cnpg.io/v1
 kind: ScheduledBackup
 metadata: {name: nightly}
-spec: {schedule: "0 0 2 * * *", cluster: {name: db}}
+spec: {schedule: "0 0 2,14 * * *", cluster: {name: db}}
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,0 +1,18 @@
+//! The guesses of an import that can turn a verdict. The first screen of `assess` states each of them.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Something that the sources leave open about a datastore or a backup. Remove it once you have checked it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Doubt {
+    /// The datastore counts as a cache only because it keeps nothing on a disk.
+    Cache,
+    /// A setting that protects the data stands in a branch of a start script, which may not run.
+    ScriptBranch,
+    /// The job that takes the backup also succeeds if its dump fails.
+    HiddenFailure,
+    /// The backup is the dump of one database, and the server may have others.
+    OneDatabase,
+}
