@@ -2,7 +2,13 @@
 
 mod dumps;
 mod evidence;
+mod own_output;
+mod placements;
+mod properties;
+mod traps;
 mod workloads;
+
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 
@@ -82,4 +88,79 @@ fn verdict(shell: &Shell, scenario: &str, figure: &str) -> String {
         .find_map(|row| row[figure]["verdict"].as_str())
         .unwrap()
         .to_owned()
+}
+
+fn without_nulls(value: &mut Value) {
+    match value {
+        Value::Object(fields) => {
+            fields.retain(|_, field| !field.is_null());
+            fields.values_mut().for_each(without_nulls);
+        }
+        Value::Array(items) => items.iter_mut().for_each(without_nulls),
+        _ => {}
+    }
+}
+
+/// A file in which each object takes one line, after a line with `---`.
+fn documents(objects: impl IntoIterator<Item = Value>) -> String {
+    let mut text = String::new();
+    for mut object in objects {
+        without_nulls(&mut object);
+        text += &format!("---\n{object}\n");
+    }
+    text
+}
+
+/// Whether an objective is met, from the best answer to the worst.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Passes {
+    Yes,
+    Conditionally,
+    Unknown,
+    No,
+}
+
+impl Passes {
+    /// `None` for a figure without an objective.
+    fn of(figure: &Value) -> Option<Self> {
+        let has_conditions = figure["conditions"].as_array().is_some_and(|all| !all.is_empty());
+        match figure["verdict"].as_str()? {
+            "holds" => Some(Self::Yes),
+            "unknown" if has_conditions => Some(Self::Conditionally),
+            "unknown" => Some(Self::Unknown),
+            "fails" => Some(Self::No),
+            _ => None,
+        }
+    }
+
+    fn is_pass(self) -> bool {
+        self <= Self::Conditionally
+    }
+}
+
+/// Each figure that has an objective, with its scenario and the name of its item without the section.
+fn list_figures(report: &Value) -> Vec<(&str, &str, &Value)> {
+    let mut all = Vec::new();
+    for scenario in report["scenarios"].as_array().unwrap() {
+        for row in scenario["rows"].as_array().unwrap() {
+            for item in row["items"].as_array().unwrap() {
+                let (_, name) = item.as_str().unwrap().split_once('.').unwrap();
+                let figures = [&row["outage"], &row["loss"]].into_iter();
+                let judged = figures.filter(|figure| Passes::of(figure).is_some());
+                all.extend(judged.map(|figure| (scenario["id"].as_str().unwrap(), name, figure)));
+            }
+        }
+    }
+    all
+}
+
+/// The worst result of each item, by scenario and name.
+fn item_results(report: &Value) -> BTreeMap<(String, String), Passes> {
+    let mut results = BTreeMap::new();
+    for (scenario, name, figure) in list_figures(report) {
+        let result = Passes::of(figure).unwrap();
+        let worst = results.entry((scenario.to_owned(), name.to_owned())).or_insert(result);
+        *worst = result.max(*worst);
+    }
+    results
 }

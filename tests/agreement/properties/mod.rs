@@ -1,0 +1,224 @@
+//! One system has one verdict, whatever form it has. `HAGEN_SEEDS=0..20` tries more systems.
+
+mod clusters;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::{Passes, answer, documents, item_results, list_figures};
+use crate::assess::properties::generator::{Dice, merge_into, seeds};
+use crate::support::Shell;
+use clusters::{Cluster, Fault, pick};
+
+const SCENARIOS: [&str; 3] = ["node-loss", "zone-loss", "data-corruption"];
+
+type Results = BTreeMap<(String, String), Passes>;
+
+fn generate(count: usize, dice: &mut Dice) -> Vec<Cluster> {
+    (0..count).map(|number| Cluster::new(number, dice)).collect()
+}
+
+fn with_clusters(clusters: &[Cluster]) -> Shell {
+    let shell = Shell::empty();
+    shell.write("dump.yaml", &documents(clusters.iter().flat_map(Cluster::objects)));
+    shell
+}
+
+fn assess_file(shell: &Shell, file: &str, objectives: &str) -> Results {
+    item_results(&answer(shell, &format!("assess --from {file} {objectives}")))
+}
+
+fn take_over(shell: &Shell, objectives: &str) {
+    shell
+        .run(&format!("import dump.yaml --managed {objectives} -o b.yaml"))
+        .exits(0)
+        .lacks("stays in `stores`");
+}
+
+fn result(results: &Results, scenario: &str, cluster: &Cluster) -> Passes {
+    results[&(scenario.to_owned(), cluster.name.clone())]
+}
+
+#[test]
+fn importing_or_rendering_never_turns_a_verdict() {
+    let mut seen = BTreeSet::new();
+    for seed in seeds() {
+        let mut dice = Dice(seed);
+        let clusters = generate(6, &mut dice);
+        let objectives = pick(
+            &mut dice,
+            &["--rto 30m --rpo 5m", "--rto 1h --rpo 5m", "--rto 1h --rpo 10m"],
+        );
+        let shell = with_clusters(&clusters);
+        let manifests = assess_file(&shell, "dump.yaml", objectives);
+
+        take_over(&shell, objectives);
+        let imported = item_results(&answer(&shell, "assess b.yaml"));
+        shell.write("rendered.yaml", &shell.run("render b.yaml --stdout").exits(0).out);
+        let rendered = assess_file(&shell, "rendered.yaml", objectives);
+
+        for cluster in &clusters {
+            for scenario in SCENARIOS {
+                let all = [&manifests, &imported, &rendered].map(|results| result(results, scenario, cluster));
+                let is_turned = all.iter().any(|it| it.is_pass()) && all.contains(&Passes::No);
+                assert!(
+                    !is_turned,
+                    "seed {seed}, {objectives}, {scenario}: {all:?} for {cluster:?}"
+                );
+                seen.insert(all[0].is_pass());
+            }
+        }
+    }
+    assert_eq!(seen.len(), 2, "the systems must both pass and fail");
+}
+
+#[test]
+fn no_pass_relies_on_what_check_reports_as_an_error() {
+    // An archive is shared only if two Clusters have that fault.
+    const FAULTS: [(Fault, &str, &str); 7] = [
+        (Fault::SharedArchive, "BK133", "data-corruption"),
+        (Fault::SharedArchive, "BK133", "data-corruption"),
+        (Fault::ImpossibleHour, "BK132", "data-corruption"),
+        (Fault::ImpossibleDate, "BK132", "data-corruption"),
+        (Fault::MissingSeconds, "BK132", "data-corruption"),
+        (Fault::OtherMethod, "BK130", "data-corruption"),
+        (Fault::NoFsync, "PG101", "node-loss"),
+    ];
+    // These objectives are so loose that every sound Cluster meets them.
+    const OBJECTIVES: &str = "--rto 12h --rpo 12h";
+    for seed in seeds() {
+        let mut clusters = generate(FAULTS.len() + 1, &mut Dice(seed));
+        for (cluster, (fault, ..)) in clusters.iter_mut().zip(FAULTS) {
+            cluster.fault = Some(fault);
+        }
+        let shell = with_clusters(&clusters);
+        let findings = answer(&shell, "check --files dump.yaml");
+        let errors = findings["findings"].as_array().unwrap().iter();
+        let errors = Vec::from_iter(errors.filter(|it| it["level"] == "error").map(|it| &it["id"]));
+        let results = assess_file(&shell, "dump.yaml", OBJECTIVES);
+
+        for (cluster, (_, rule, scenario)) in clusters.iter().zip(FAULTS) {
+            assert!(errors.contains(&&json!(rule)), "seed {seed}: no {rule} for {cluster:?}");
+            assert!(
+                !result(&results, scenario, cluster).is_pass(),
+                "seed {seed}: {cluster:?}"
+            );
+        }
+        let sound = &clusters[FAULTS.len()];
+        assert!(
+            SCENARIOS.iter().all(|it| result(&results, it, sound).is_pass()),
+            "seed {seed}: {sound:?}"
+        );
+    }
+}
+
+#[test]
+fn fewer_protections_or_nodes_never_improve_a_verdict() {
+    let mut worse = 0;
+    for seed in seeds() {
+        let mut dice = Dice(seed);
+        let clusters = generate(4, &mut dice);
+        let objectives = pick(&mut dice, &["--rto 10m --rpo 1h", "--rto 2h --rpo 1h"]);
+        let all = Vec::from_iter(clusters.iter().flat_map(Cluster::weakened).chain(clusters.clone()));
+        let results = assess_file(&with_clusters(&all), "dump.yaml", objectives);
+
+        for cluster in &clusters {
+            for weaker in cluster.weakened() {
+                for scenario in SCENARIOS {
+                    let before = result(&results, scenario, cluster);
+                    let after = result(&results, scenario, &weaker);
+                    assert!(
+                        after >= before,
+                        "seed {seed}, {scenario}: {before:?} to {after:?} for {weaker:?}"
+                    );
+                    worse += usize::from(after > before);
+                }
+            }
+        }
+    }
+    assert!(worse > 0);
+}
+
+/// An overlay that makes a change.
+fn overlay_for(change: &Value) -> Value {
+    let value: Value = serde_yaml::from_str(change["value"].as_str().unwrap()).unwrap();
+    let keys = change["field"].as_str().unwrap().rsplit('.');
+    keys.fold(value, |inner, key| json!({key: inner}))
+}
+
+#[test]
+fn the_advice_meets_its_objective_and_breaks_no_other_of_that_scenario() {
+    let mut followed = 0;
+    for seed in seeds() {
+        let clusters = generate(4, &mut Dice(seed));
+        let shell = with_clusters(&clusters);
+        take_over(&shell, "--rto 40m --rpo 3m");
+        let before = answer(&shell, "assess b.yaml");
+
+        // One change for each Cluster, because two changes of one might not fit together.
+        let mut changes = BTreeMap::new();
+        for (scenario, name, figure) in list_figures(&before) {
+            if let Some(change) = Some(&figure["mends"]["smallest"]).filter(|it| it.is_object()) {
+                changes.entry(name).or_insert((scenario, figure, change));
+            }
+        }
+        let mut overlay = json!({"apiVersion": "hagen.dev/v1", "kind": "Overlay"});
+        for (.., change) in changes.values() {
+            merge_into(&mut overlay, &overlay_for(change));
+        }
+        shell.write("advice.yaml", &overlay.to_string());
+        let after = answer(&shell, "assess b.yaml advice.yaml");
+
+        for (old, new) in list_figures(&before).into_iter().zip(list_figures(&after)) {
+            let (scenario, name, figure) = old;
+            let Some((_, advised, change)) = changes.get(name).filter(|(own, ..)| *own == scenario) else {
+                continue;
+            };
+            let must_pass = std::ptr::eq(figure, *advised) || Passes::of(figure).unwrap().is_pass();
+            let passes = Passes::of(new.2).unwrap().is_pass();
+            assert!(passes || !must_pass, "seed {seed}, {scenario} of {name}: {change}");
+            followed += 1;
+        }
+    }
+    assert!(followed > 0);
+}
+
+fn daily_cluster() -> Cluster {
+    Cluster {
+        name: "db".to_owned(),
+        instances: 1,
+        is_synchronous: false,
+        skew: Some(1),
+        zones: &[],
+        archive_timeout: None,
+        schedule: Some("0 0 2 * * *"),
+        fault: None,
+    }
+}
+
+#[test]
+fn every_command_advises_the_longest_archive_timeout_that_meets_the_rpo() {
+    const OBJECTIVES: &str = "--rto 30m --rpo 4m30s";
+    let shell = with_clusters(&[daily_cluster()]);
+    shell
+        .run(&format!("assess --from dump.yaml {OBJECTIVES}"))
+        .prints("`260s`");
+    take_over(&shell, OBJECTIVES);
+    shell
+        .run("assess b.yaml")
+        .prints("archiveTimeout: 4m20s`")
+        .lacks("archiveTimeout: 10s");
+    shell.run("check b.yaml").prints("`archiveTimeout: 260s`");
+}
+
+#[test]
+fn one_instance_is_advised_three_before_and_after_the_import() {
+    const OBJECTIVES: &str = "--rto 10m --rpo 10m";
+    let shell = with_clusters(&[daily_cluster()]);
+    shell
+        .run(&format!("assess --from dump.yaml {OBJECTIVES}"))
+        .prints("3 instances");
+    take_over(&shell, OBJECTIVES);
+    shell.run("assess b.yaml").prints("`postgres.db.members: 3`");
+}
