@@ -164,7 +164,7 @@ a link in the entry, and ignore rules outside:
     cluster/app.yaml: !Flux app
     ../.sourceignore: map.yaml
   objects: {app}
-  gaps: [failure cluster/link.yaml]
+  gaps: [failure cluster/link.yaml, unreadable cluster/link.yaml]
 
 a link to its own directory ends:
   files:
