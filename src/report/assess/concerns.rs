@@ -26,9 +26,9 @@ pub(super) enum ConcernKind {
     Unknown,
     /// The same with the whole account. Most systems have it, so it yields to their own troubles.
     AccountDataLoss,
-    /// A target holds if some missing durations are short enough.
+    /// An objective is met if some missing durations are short enough.
     Conditional,
-    /// A target holds on a watched lag or on a vendor's typical time.
+    /// An objective is met if a watched lag stays low, or if a provider keeps its typical time.
     Qualified,
     /// A figure without a target lacks a need or has no limit.
     Open,

@@ -62,8 +62,8 @@ pub(super) fn describe_doubts(blueprint: &Blueprint) -> Vec<String> {
     let mut notes = Vec::from_iter(by_doubt.iter().map(|(doubt, stores)| describe_doubt(*doubt, stores)));
     if !moved.is_empty() {
         notes.push(format!(
-            "New placement rules move no volume, so the results for {} hold only after you have recreated each \
-             standby with `kubectl cnpg destroy`. Then update `kubernetes.observed.places`.",
+            "New placement rules do not move volumes. The results for {} assume that you have recreated the standbys, \
+             one at a time, with `kubectl cnpg destroy`. Then update `kubernetes.observed.places`.",
             words::name_few(&moved, moved.len())
         ));
     }

@@ -75,7 +75,7 @@ pub(super) fn describe_unrestored_redis(assessment: &Assessment, blueprint: &Blu
     );
     (!items.is_empty()).then(|| {
         format!(
-            "A failover does not restore {}. Its RPO holds only if you then restore a snapshot.",
+            "A failover does not restore {}. It meets its RPO only if you then restore a snapshot.",
             words::name_few(&items, items.len())
         )
     })
