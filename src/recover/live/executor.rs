@@ -7,7 +7,7 @@ pub(crate) use super::judge::CheckResult;
 use anyhow::anyhow;
 
 use super::host::Host;
-use super::judge::{evaluate_output, failure_reason, is_silence};
+use super::judge::{NO_POD, evaluate_output, failure_reason, is_silence, shows_no_server};
 use super::own_output::quote_output;
 use crate::diff::Masks;
 use crate::env::process::{ProcessExit, ProcessOutput};
@@ -104,7 +104,7 @@ impl CommandExecutor {
             return ProcessOutput {
                 exit: ProcessExit::Status(1),
                 stdout: String::new(),
-                stderr: "it has no pod".to_owned(),
+                stderr: NO_POD.to_owned(),
             };
         }
 
@@ -117,8 +117,8 @@ impl CommandExecutor {
 
     /// Runs a command in `call.pods`, which must not be empty.
     ///
-    /// Any pod may be down, so one success is enough. The result joins the output of the pods that succeeded. If all
-    /// pods fail, it is the failure of the first pod.
+    /// Any pod may be down, so one success is enough. The result joins the output of the pods that succeeded, and the
+    /// errors of the others. If all pods fail, it is the failure of the first pod that may run a server.
     fn run_in_pods(&self, call: &CommandCall) -> ProcessOutput {
         let runs_in_every_pod = call.name.is_some();
         let mut outputs = if runs_in_every_pod {
@@ -127,14 +127,15 @@ impl CommandExecutor {
             self.run_until_success(call)
         };
         if !outputs.iter().any(ProcessOutput::is_ok) {
-            return outputs.swap_remove(0);
+            let telling = outputs.iter().position(|output| !shows_no_server(output));
+            return outputs.swap_remove(telling.unwrap_or(0));
         }
 
-        let successes = outputs.iter().filter(|output| output.is_ok());
+        let (successes, failures): (Vec<_>, Vec<_>) = outputs.iter().partition(|output| output.is_ok());
         ProcessOutput {
             exit: ProcessExit::Status(0),
-            stdout: successes.map(|output| output.stdout.as_str()).collect(),
-            stderr: String::new(),
+            stdout: successes.iter().map(|output| output.stdout.as_str()).collect(),
+            stderr: failures.iter().map(|output| output.stderr.as_str()).collect(),
         }
     }
 

@@ -106,10 +106,30 @@ pub(crate) fn is_silence(ran: &ProcessOutput) -> bool {
         || !ran.is_ok() && !is_local && UNREACHABLE_PATTERNS.iter().any(|pattern| ran.stderr.contains(pattern))
 }
 
-/// Whether the API server has accepted the caller, so that a failure is about the pod.
-fn was_admitted(ran: &ProcessOutput) -> bool {
-    let refusals = ["Forbidden", "Unauthorized", "must be logged in", "getting credentials"];
-    !is_silence(ran) && !refusals.iter().any(|refusal| ran.stderr.contains(refusal))
+/// The failure of a command for the pods of a database that has none.
+pub(super) const NO_POD: &str = "it has no pod";
+
+/// Whether psql could not be run in a pod because the pod, its container or its PostgreSQL does not run.
+pub(super) fn shows_no_server(ran: &ProcessOutput) -> bool {
+    const PATTERNS: [&str; 7] = [
+        NO_POD,
+        "pod does not exist",
+        "(NotFound)",
+        "does not have a host assigned",
+        "container not found",
+        "in a completed pod",
+        "Is the server running locally",
+    ];
+    matches!(ran.exit, ProcessExit::Status(_)) && PATTERNS.iter().any(|pattern| ran.stderr.contains(pattern))
+}
+
+/// Whether a running PostgreSQL has refused a login or a query. One that still starts accepts no writes either.
+fn was_refused_by_server(ran: &ProcessOutput) -> bool {
+    let mut errors = ran
+        .stderr
+        .lines()
+        .filter(|line| line.contains("FATAL:") || line.contains("ERROR:"));
+    errors.any(|line| !line.contains("the database system is"))
 }
 
 /// Whether a server has answered, if only to refuse the request.
@@ -166,6 +186,14 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         return CheckResult::Yes;
     }
 
+    // One instance has answered, but the one that refused may be the writable one.
+    if matches!(expect, Expect::Members(Members::NoSecondDatabase)) && ran.is_ok() && was_refused_by_server(ran) {
+        return match evaluate_success(expect, ran.stdout.trim(), other) {
+            CheckResult::Yes => CheckResult::Unknown(failure_reason(ran)),
+            result @ (CheckResult::No(_) | CheckResult::Unknown(_)) => result,
+        };
+    }
+
     if ran.is_ok() {
         evaluate_success(expect, ran.stdout.trim(), other)
     } else {
@@ -175,7 +203,6 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
 
 /// Evaluates a command that failed. The result is unknown, unless the failure itself answers the check.
 fn evaluate_failure(expect: &Expect, ran: &ProcessOutput, other: &str) -> CheckResult {
-    let has_exited = matches!(ran.exit, ProcessExit::Status(_));
     match expect {
         Expect::Unreachable | Expect::Fenced(_) if is_silence(ran) => CheckResult::Yes,
         // A team's own check answers with its exit status. In a run, `run_check` handles that case first and adds the
@@ -185,9 +212,9 @@ fn evaluate_failure(expect: &Expect, ran: &ProcessOutput, other: &str) -> CheckR
             _ => CheckResult::No(ran.stderr.clone()),
         },
         Expect::Applied => evaluate_failed_diff(ran),
-        // This check also runs before a standby is created, when there is no pod to query. An API server that is
-        // unreachable or denies access says nothing about the pods, so the result stays unknown in those cases.
-        Expect::Members(wanted @ Members::NoSecondDatabase) if has_exited && was_admitted(ran) => {
+        // This check also runs before a standby is created, when there is no server to query. Any other failure, such
+        // as a denied request or a server without free connections, may hide a writable instance.
+        Expect::Members(wanted @ Members::NoSecondDatabase) if shows_no_server(ran) => {
             evaluate_members(wanted, ran.stdout.trim(), other)
         }
         _ => CheckResult::Unknown(failure_reason(ran)),
@@ -535,6 +562,25 @@ mod tests {
         let keda = autoscaler(json!([{"kind": "ScaledObject"}]));
         assert_eq!(check(&[deployment(0, 0), keda.clone()]), CheckResult::Yes);
         assert_eq!(check(&[deployment(1, 0), keda]), fault("has 0 of 1 available pods"));
+    }
+
+    #[test]
+    fn only_an_absent_server_shows_that_there_is_no_second_database() {
+        let member = |writes: bool| json!({"writes": writes, "system": "7", "position": 1}).to_string();
+        let passes = |status, stdout: &str, stderr: &str| {
+            let ran = ProcessOutput {
+                exit: ProcessExit::Status(status),
+                stdout: stdout.to_owned(),
+                stderr: stderr.to_owned(),
+            };
+            evaluate_output(&Expect::Members(Members::NoSecondDatabase), &ran, &member(true)) == CheckResult::Yes
+        };
+        let absent = r#"Error from server (NotFound): pods "db-0" not found"#;
+        let full = "psql: error: connection to server failed: FATAL:  sorry, too many clients already";
+
+        assert!(passes(1, "", NO_POD) && passes(1, "", absent) && passes(0, &member(false), absent));
+        assert!(!passes(2, "", full) && !passes(0, &member(false), full));
+        assert!(!passes(127, "", "sh: psql: not found"));
     }
 
     #[test]
