@@ -9,7 +9,7 @@ use super::executor::CommandExecutor;
 use super::judge::failure_reason;
 use crate::blueprint::raw::GitOps;
 use crate::env::{Env, Os, process};
-use crate::procedure::apply::FORMER;
+use crate::procedure::apply::{FORMER, is_manifest};
 use crate::procedure::intent::RecoveryStage;
 use crate::write::{LOCK, Lock, LockedFile, digest};
 
@@ -110,11 +110,14 @@ fn overlay_destination(gitops: &GitOps, epoch: u32, position: usize) -> String {
     }
 }
 
-/// Whether a file of the base branch differs from the version that the plan was made from. A file that cannot be read
-/// from the plan's directory does not count.
+/// Whether a file of the base branch differs from the version that the plan was made from.
+///
+/// The plan keeps only the manifests. One that it lacks was added by a later release, and the merge would delete it.
 fn differs_from_plan(directory: &Path, file: &LockedFile) -> bool {
-    Os.read(&directory.join(FORMER).join(&file.path))
-        .is_ok_and(|text| digest(&text) != file.sha256)
+    match Os.read(&directory.join(FORMER).join(&file.path)) {
+        Ok(text) => digest(&text) != file.sha256,
+        Err(_) => is_manifest(&file.path),
+    }
 }
 
 /// The rendered files of a stage, its lock file and its overlays.
@@ -183,4 +186,27 @@ fn write_git_tree(directory: &Path, base: &str, changes: &str) -> anyhow::Result
     let tree = run_git(directory, &["write-tree"], "");
     let _ = Os.remove_file(&directory.join(INDEX));
     tree
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_manifest_that_the_plan_lacks_belongs_to_a_later_release() {
+        let directory = tempfile::tempdir().unwrap();
+        let manifests = directory.path().join(FORMER).join("east/kubernetes");
+        std::fs::create_dir_all(&manifests).unwrap();
+        std::fs::write(manifests.join("web.yaml"), "one").unwrap();
+        let differs = |path: &str, text: &str| {
+            let sha256 = digest(text.as_bytes());
+            let file = serde_json::json!({"path": path, "kind": "", "family": "", "sha256": sha256, "from": []});
+            differs_from_plan(directory.path(), &serde_json::from_value(file).unwrap())
+        };
+
+        assert!(!differs("east/kubernetes/web.yaml", "one"));
+        assert!(differs("east/kubernetes/web.yaml", "two"));
+        assert!(differs("east/kubernetes/postgres-new.yaml", "one"));
+        assert!(!differs("README.md", "one"));
+    }
 }
