@@ -269,3 +269,26 @@ regions:
     assert_eq!(built["role"], "primary");
     assert_eq!(built["failoverTo"], serde_json::json!([SYDNEY]));
 }
+
+#[test]
+fn a_reserve_keeps_the_kind_of_its_load_balancer() {
+    for (kind, name) in [
+        ("application", "shop-1.eu-west-1.elb.amazonaws.com"),
+        ("network", "shop-1.elb.eu-west-1.amazonaws.com"),
+    ] {
+        let fields = format!(
+            "strategy: backup-and-restore
+postgres: null
+regions:
+  us-east-1: {{failoverTo: [eu-west-1]}}
+  eu-west-1: {{role: reserve, geo: null, loadBalancer: {{dnsName: {name}, kind: {kind}}}}}
+  ap-southeast-2: {{role: reserve, geo: null}}"
+        );
+        let shell = Shell::with_overlay(BASE, &fields);
+        shell.run("recover plan b.yaml o.yaml --lost us-east-1 -o dr").exits(0);
+        let built = &overlay(&shell, "serving")["regions"][IRELAND]["loadBalancer"];
+        // The overlay leaves out what the reserve's entry already says, and `null` restores the default.
+        let changed = built.get("kind").map(|own| own.as_str().unwrap_or("application"));
+        assert_eq!(changed.unwrap_or(kind), kind);
+    }
+}

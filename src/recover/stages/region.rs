@@ -416,10 +416,21 @@ fn copy_balancer(edit: &mut StageEditor<'_>, change: RegionMove<'_>, name: Optio
     let region = change.to.aws_region();
     let unknown = LoadBalancer::UNKNOWN_NAME;
     let on_aws = change.to.spec.provider == Provider::Aws;
-    if former.kind == LoadBalancerKind::Network {
-        edit.set(&at("kind"), "network");
+
+    // The load balancer of a reserve region exists already, and may be of another kind.
+    let reserve = edit.blueprint.spec.reserve_regions.get(&change.to.name);
+    let existing = reserve.and_then(|region| region.load_balancer.as_ref());
+    let kind = existing.unwrap_or(former).kind;
+    match kind {
+        LoadBalancerKind::Network => edit.set(&at("kind"), "network"),
+        LoadBalancerKind::Application if former.kind != kind => edit.set(&at("kind"), "application"),
+        LoadBalancerKind::Application => {}
     }
-    let placeholder = match former.kind {
+    if let Some(existing) = existing.filter(|existing| existing.dual_stack != former.dual_stack) {
+        edit.set(&at("dualStack"), existing.dual_stack);
+    }
+
+    let placeholder = match kind {
         _ if !on_aws => format!("{unknown}.{region}.invalid"),
         LoadBalancerKind::Network => format!("{unknown}.elb.{region}.amazonaws.com"),
         LoadBalancerKind::Application => format!("{unknown}.{region}.elb.amazonaws.com"),
@@ -432,11 +443,14 @@ fn copy_balancer(edit: &mut StageEditor<'_>, change: RegionMove<'_>, name: Optio
             "this is a placeholder until the load balancer exists",
         ),
     }
-    if region == change.from.aws_region() {
+    if let Some(id) = existing.and_then(|existing| existing.hosted_zone_id.as_deref()) {
+        return edit.set(&at("hostedZoneId"), id);
+    }
+    if region == change.from.aws_region() && kind == former.kind {
         return;
     }
     edit.remove(&at("hostedZoneId"));
-    match zones::load_balancer(region, former.kind) {
+    match zones::load_balancer(region, kind) {
         Some(id) if !on_aws => edit.set(&at("hostedZoneId"), id),
         None if edit.blueprint.spec.route53().is_some() => edit.set_guessed(
             &at("hostedZoneId"),
