@@ -10,7 +10,7 @@ use super::origins::is_managed_by_helm;
 use super::rest::{self, JsonFields, insert_nonempty, take_if, take_map};
 use super::{NamespaceObjects, array_or_empty, credentials, str_or_empty};
 use crate::blueprint::credential::is_placeholder;
-use crate::blueprint::cron::{self, Schedule};
+use crate::blueprint::cron;
 use crate::blueprint::raw::{placement_rules, spread_mode};
 use crate::kubernetes::rendered_pods::RenderedPod;
 use crate::kubernetes::scheduling::PodDomain;
@@ -279,14 +279,9 @@ impl ImportedWorkload {
 
     fn import_cron_job(&mut self, spec: &mut JsonFields, job: &mut JsonFields) -> Result<(), String> {
         let written = spec.get("schedule").map_or("", str_or_empty).to_owned();
-        let plain = written.split_whitespace().collect::<Vec<_>>().join(" ");
-        if Schedule::parse(&plain)
-            .ok()
-            .and_then(|item| item.longest_gap())
-            .is_none()
-        {
+        let Some(plain) = cron::plain_schedule(&written) else {
             return Err(format!("hagen does not understand its schedule `{written}`"));
-        }
+        };
         if cron::job_schedule(&plain) == written {
             spec.shift_remove("schedule");
         } else {

@@ -131,14 +131,40 @@ impl Schedule {
     }
 }
 
+/// Removes a prefix such as `CRON_TZ=Europe/Berlin`.
+fn without_time_zone(text: &str) -> &str {
+    text.split_once(' ')
+        .filter(|(zone, _)| zone.contains("TZ="))
+        .map_or(text, |(_, time)| time)
+}
+
+/// The cron time that stands for a CronJob's schedule in a blueprint, which has neither `CRON_TZ=` nor `@every`.
+/// `None` unless the schedule is valid and recurs.
+///
+/// `@every 6h` gives a daily time. The time never runs more often than the schedule, so no alert expects a run too soon.
+pub(crate) fn plain_schedule(text: &str) -> Option<String> {
+    const PERIODIC: [&str; 6] = [
+        "* * * * *",
+        "0 * * * *",
+        "0 0 * * *",
+        "0 0 * * 0",
+        "0 0 1 * *",
+        "0 0 1 1 *",
+    ];
+    let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let gap = schedule_gap(&words).ok()??;
+    let time = without_time_zone(&words);
+    if Schedule::parse(time).is_ok() {
+        return Some(time.to_owned());
+    }
+    let is_no_faster = |time: &&str| schedule_gap(time).is_ok_and(|own| own >= Some(gap));
+    PERIODIC.into_iter().find(is_no_faster).map(str::to_owned)
+}
+
 /// The longest time between two runs of a schedule without seconds, or the reason why it is invalid.
 /// `None` stands for a schedule that runs at most once in four years.
 pub(crate) fn schedule_gap(text: &str) -> Result<Option<Duration>, String> {
-    let text = text.trim();
-    let text = text
-        .split_once(' ')
-        .filter(|(zone, _)| zone.contains("TZ="))
-        .map_or(text, |(_, time)| time);
+    let text = without_time_zone(text.trim());
     if let Some(period) = text.strip_prefix("@every ") {
         let period = go_duration(period.trim()).ok_or("`@every` takes hours, minutes and seconds, such as `24h`")?;
         return Ok(Some(Duration::from_secs(period.as_secs())));
