@@ -3,7 +3,7 @@
 //! # What it finds
 //! A ScheduledBackup of CloudNativePG has five fields, where the operator reads seconds first. A schedule of any
 //! operator or of Velero is no valid cron expression, or names a date that never comes. CloudNativePG and Velero also
-//! refuse 7 for Sunday, and names such as `Monday`.
+//! refuse 7 for Sunday, and names such as `Monday`. Five fields are only a warning if they still start backups.
 //!
 //! # Why it matters
 //! CloudNativePG runs `0 3 * * *` every hour, at minute 3. An invalid schedule takes no backup at all.
@@ -67,10 +67,19 @@ fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
     check_schedule(schedule, ScheduleDialect::CloudNativePg)
 }
 
+/// An error means that no backup is taken, as it does for `hagen assess`. `0 3 * * 0` names a month 0.
+fn five_field_level(schedule: &str) -> Level {
+    match BackupTiming::read(schedule, ScheduleDialect::CloudNativePg) {
+        BackupTiming::Never(_) => Level::Error,
+        BackupTiming::Every(_) => Level::Warning,
+    }
+}
+
 fn five_field_finding(schedule: Stated<&str>, fields: &[&str]) -> Diagnostic {
     let written = schedule.value.escape_debug();
     let finding = RULE
-        .finding(
+        .finding_as(
+            five_field_level(schedule.value),
             schedule.place(),
             "the backup schedule has five fields, but CloudNativePG reads six",
         )
