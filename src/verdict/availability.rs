@@ -136,6 +136,15 @@ fn availability_objectives(system: &System<'_>) -> Vec<(String, Percent)> {
         .collect()
 }
 
+/// An entry names the subject of its longest outage only if all of its items have the same one.
+fn forget_other_subject(shared: Option<&mut Event>, own: Option<&Event>) {
+    if let Some((shared, own)) = shared.zip(own)
+        && shared.of != own.of
+    {
+        shared.of = None;
+    }
+}
+
 /// Puts each availability objective and its error budget beside three values: the combined service levels of the
 /// request path, the expected downtime, and the longest single outage. The last two are read from
 /// `assessment.scenarios`, so they would be too low if a scenario were left out.
@@ -161,7 +170,11 @@ pub(crate) fn assess_availability(blueprint: &Blueprint, assessment: &Assessment
         let downtime = expected.as_ref().map(|expected| expected.downtime);
         let worst_outage = worst_event.as_ref().map(|event| (event.scenario, event.time));
         match group_indexes.entry((target, request_path, downtime, worst_outage)) {
-            Entry::Occupied(index) => groups[*index.get()].items.push(item),
+            Entry::Occupied(index) => {
+                let group = &mut groups[*index.get()];
+                group.items.push(item);
+                forget_other_subject(group.worst_event.as_mut(), worst_event.as_ref());
+            }
             Entry::Vacant(index) => {
                 index.insert(groups.len());
                 groups.push(Availability {
