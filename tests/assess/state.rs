@@ -117,6 +117,9 @@ fn postgres_follows_its_quorum_and_its_replication() {
     assert_eq!(outcome(MINIMAL, "replication: asynchronous", zones), "holds");
     assert_eq!(outcome(MINIMAL, "replication: synchronous", zones), "may-fail");
     assert_eq!(outcome(MINIMAL, "replication: synchronous-strict", zones), "fails");
+
+    let two_standbys = "manager: cloudnative-pg, replication: synchronous-strict, synchronousNodes: 2";
+    assert_eq!(outcome(MINIMAL, two_standbys, "--lose zone=zone-a"), "fails");
 }
 
 #[test]

@@ -141,6 +141,14 @@ fn check_synchronous_standbys(store: &mut Serving, merged: MergedCluster<'_>, in
             Survival::from_count(instances.running, 2),
             "synchronous-strict blocks writes without a standby (X-PT-12)",
         );
+        // Patroni lowers the number to the standbys that are left, but CloudNativePG does not.
+        if cluster.uses_cnpg() {
+            let standbys = cluster.spec.synchronous_nodes;
+            store.degrade_to(
+                Survival::from_count(instances.running, 1 + u64::from(standbys)),
+                format!("synchronous-strict blocks writes with fewer than {standbys} standbys"),
+            );
+        }
     }
 
     let most_lost = instances.before - instances.running.least;
