@@ -85,8 +85,8 @@ constants! {
         "a request to the lost primary times out", "X-RD-2", "clients of Redis Cluster with a timeout of 2 s";
     REDIS_REFRESH = "redis-refresh", Time::new(0, 100, CLIENT_REFRESH), Guess, Machine,
         "clients learn the new primary", "X-RD-2", "clients that look up the primary again after an error";
-    REDIS_LAG = "redis-lag", Time::open_ended(Bound::Unbounded), Guess, Machine,
-        "a replica may lag by any amount", "X-RD-4", "";
+    REDIS_LAG = "redis-lag", Time::open_ended(Bound::Unknown), Guess, Machine,
+        "the promoted replica may lag, and only `minReplicasToWrite` limits the lag", "X-RD-4", "";
     REDIS_START = "redis-start", Time::new(0, 15_000, 30_000), Guess, Machine,
         "the only server starts again and loads its data", "X-RD-20",
         "a standalone Redis; with a volume, 1 s more for each 50 MiB";

@@ -39,6 +39,7 @@ const CONSTANTS: &[(Constant, OpenTime)] = &[
     (constant::OUTSIDE_COPY_RESTORE, OpenTime::Restore),
     (constant::PROVIDER_LOSS, OpenTime::Lag),
     (constant::OPERATOR_LAG, OpenTime::Lag),
+    (constant::REDIS_LAG, OpenTime::Lag),
     (constant::REGION_LAG, OpenTime::Lag),
     (constant::BUCKET_REPLICATION, OpenTime::Lag),
     (constant::BACKUP_REPLICATION, OpenTime::Lag),

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::doubts::Doubt;
 use super::pod_place::PodPlace;
-use super::raw::{ENDPOINT, LINE, Name, Tier, Url, prose};
+use super::raw::{ENDPOINT, LINE, Name, Persistence, Tier, Url, prose};
 use super::units::Duration;
 use super::unknown_settings::UnknownSettings;
 use crate::kubernetes::scheduling::{GroupSpread, MemberSpread, Separation};
@@ -85,9 +85,9 @@ pub(crate) struct DeclaredStore {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5s"]))]
     pub lag: Option<Duration>,
-    /// Whether the lag counts as unlimited instead of unknown if `lag` is not set.
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub unlimited_lag: bool,
+    /// How a Redis without replicas saves its writes. It decides what a crash loses.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub persistence: Option<Persistence>,
     /// The proxies, sentinels and operators that it relies on, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"pooler": {"role": "proxy", "members": 2}}]))]
@@ -436,6 +436,15 @@ impl DeclaredBackup {
 }
 
 impl DeclaredStore {
+    /// Limits the spread of instances that may run only on so many nodes of these zones.
+    pub(crate) fn confine_to_nodes(&mut self, nodes_by_zone: &[(&str, usize)], region_zones: usize) {
+        if let [(_, 1)] = nodes_by_zone {
+            self.spread.nodes = Some(SpreadRule::Together);
+        }
+        let zones = Vec::from_iter(nodes_by_zone.iter().map(|(zone, _)| *zone));
+        self.confine_to_hosts(&zones, region_zones);
+    }
+
     /// Limits the spread of instances that may run only on named nodes, because no rule reaches a zone without such a
     /// node. `host_zones` is empty if the zones of those nodes are unknown.
     pub(crate) fn confine_to_hosts(&mut self, host_zones: &[&str], region_zones: usize) {

@@ -13,6 +13,8 @@ use super::fence::PostgresExtensions;
 use super::raw::{self, ObjectName, Replication, SecretRef};
 use super::units::Duration;
 use super::{Blueprint, Postgres};
+use crate::document::Path;
+use crate::document::url::UrlParts;
 use crate::kubernetes::tree::array_or_empty;
 
 /// After so many seconds the operator stops waiting for an old primary to shut down (F-CN-121).
@@ -30,6 +32,7 @@ pub(crate) struct MergedCluster<'a> {
     /// The fields of `backup` as they are written.
     pub(crate) archive: &'a ArchiveExtensions,
     written_replication: Option<Replication>,
+    written_version: Option<u32>,
     /// `None` until the blueprint is resolved.
     pub(super) namespace: Option<&'a str>,
 }
@@ -42,6 +45,7 @@ impl Extensions {
             block: own.kubernetes.as_ref().unwrap_or(&NO_BLOCK),
             archive: &own.backup,
             written_replication: own.replication,
+            written_version: own.version,
             namespace: None,
         }
     }
@@ -263,6 +267,27 @@ impl<'a> MergedCluster<'a> {
     /// Whether the image is independent of the operator's release, whose default moves to later major versions.
     pub(crate) fn names_image(self) -> bool {
         self.cluster.spec.image.is_some() || self.block.spec.field("imageCatalogRef").is_object()
+    }
+
+    /// Whether hagen chooses the image of an existing Cluster, although nothing states its major version (BP670).
+    ///
+    /// The resolved cluster already has that image, so the image as it is `written` decides.
+    pub(crate) fn assumes_version(self, written: &raw::Postgres) -> bool {
+        let has_catalog = self.block.spec.field("imageCatalogRef").is_object();
+        let is_known = written.image.is_some() || has_catalog || self.written_version.is_some();
+        !is_known && self.cluster.spec.cluster_id().is_some() && !self.keeps(KeptGroup::Pods)
+    }
+
+    /// The field of the block that sends the archive to another object store than that of `destination` (BP673).
+    pub(crate) fn endpoint_override(self, destination: &raw::Destination) -> Option<Path> {
+        let url = self.block.object_store.spec.at("configuration.endpointURL").as_str();
+        let parts = UrlParts::split(url.filter(|url| !url.is_empty())?);
+        let host = parts.host_and_port().0.trim_end_matches('.');
+        let agrees = match &destination.endpoint {
+            Some(endpoint) => raw::endpoint_host(endpoint.as_str()) == host,
+            None => host.ends_with(".amazonaws.com"),
+        };
+        (!agrees).then(|| self.block_field("objectStore.spec.configuration.endpointURL"))
     }
 
     /// Whether the operator generates the Secret of the services' login. Naming it in `bootstrap` would end that.

@@ -77,6 +77,14 @@ impl<'a> MergedCluster<'a> {
         if knows_zones && required_topology(&scheduling).is_some_and(is_zone) {
             ready = ready.min(region.spec.zones.len().max(1));
         }
+        let mut counted = Vec::from_iter(self.block.counted_nodes(region).unwrap_or_default());
+        counted.retain(|(_, nodes)| *nodes > 0);
+        let nodes_by_zone = Vec::from_iter(counted.iter().map(|(_, nodes)| *nodes));
+        if self.keeps(KeptGroup::Pods)
+            && let Some(limit) = scheduling.spread(&self.instance_pods()).max_pods_on(&nodes_by_zone)
+        {
+            ready = ready.min(limit as usize);
+        }
 
         let mut store = DeclaredStore {
             run_by: Some(RunBy::CloudnativePg),
@@ -109,10 +117,8 @@ impl<'a> MergedCluster<'a> {
                 place.zone = Some(zone.clone());
             }
         }
-        if self.keeps_listed_hosts() {
-            let mut counted = self.block.counted_nodes(region).unwrap_or_default();
-            counted.retain(|_, nodes| *nodes > 0);
-            store.confine_to_hosts(&Vec::from_iter(counted.into_keys()), region.spec.zones.len());
+        if self.keeps_listed_hosts() || (self.keeps(KeptGroup::Pods) && !counted.is_empty()) {
+            store.confine_to_nodes(&counted, region.spec.zones.len());
         }
         store
     }

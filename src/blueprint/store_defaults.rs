@@ -4,7 +4,7 @@ use super::declared_stores::{DeclaredStore, FailoverMode, ReplicationMode, RunBy
 use super::pod_place::PodPlace;
 use super::vendor::Vendor;
 use super::{Blueprint, ItemRef, Region};
-use crate::knowledge::engines::KnownEngine;
+use crate::knowledge::engines::{EngineFamily, KnownEngine};
 use crate::knowledge::keys::EngineHint;
 
 impl Blueprint {
@@ -101,6 +101,16 @@ impl DeclaredStore {
         }
     }
 
+    fn known_engine(&self) -> Option<&'static KnownEngine> {
+        KnownEngine::from_name(&self.engine.as_ref()?.to_ascii_lowercase())
+    }
+
+    /// Whether it runs Redis, or a program that replaces it, such as Valkey.
+    pub(crate) fn is_redis(&self) -> bool {
+        self.known_engine()
+            .is_some_and(|engine| engine.family == EngineFamily::Redis)
+    }
+
     pub(crate) const fn uses_patroni(&self) -> bool {
         matches!(self.run_by, Some(RunBy::Zalando | RunBy::Crunchy | RunBy::Patroni))
     }
@@ -132,10 +142,7 @@ impl DeclaredStore {
     /// Whether more than half of the members must run. A provider fails over without their votes.
     pub(crate) fn needs_majority(&self) -> bool {
         self.majority.unwrap_or_else(|| {
-            let engine = self
-                .engine
-                .as_ref()
-                .and_then(|name| KnownEngine::from_name(&name.to_ascii_lowercase()));
+            let engine = self.known_engine();
             self.vendor().is_none()
                 && self.failover_mode() == Some(FailoverMode::Automatic)
                 && (self.run_by == Some(RunBy::Quorum) || engine.is_some_and(|engine| engine.elects_by_majority))

@@ -25,6 +25,10 @@ pub(super) struct ImportedStore {
     pub secrets: Vec<String>,
     /// The labels that all of its pods have.
     pub pod_labels: BTreeMap<String, String>,
+    /// The number of instances for which its placement rules have no node or zone. `spec` does not count them.
+    pub pending_members: u32,
+    /// The Nodes in each zone that its instances may use. Empty if they are unknown, or enough for an even spread.
+    pub eligible_nodes: BTreeMap<String, u32>,
     /// The classes of the PVCs that its operator creates. `None` stands for the default class.
     pub storage_classes: Vec<Option<String>>,
     /// Whether another cluster writes to one of its archives.
@@ -63,6 +67,13 @@ impl ImportedStore {
 }
 
 impl Draft<'_> {
+    /// The workloads whose pods weigh on a topology spread constraint. A job's pods come and go, and a DaemonSet adds
+    /// the same number to every node.
+    pub(super) fn counted_workloads(&self) -> impl Iterator<Item = (&str, &ImportedWorkload)> {
+        let all = self.services.iter().map(|(name, workload)| (*name, workload));
+        all.filter(|(_, workload)| !["CronJob", "DaemonSet", "Job"].contains(&workload.kind.as_str()))
+    }
+
     /// A valid name that no store has yet.
     pub(super) fn store_name(&self, wanted: &str) -> String {
         unique_name(wanted, |name| self.stores.iter().any(|store| store.name == name))

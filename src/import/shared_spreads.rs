@@ -27,11 +27,6 @@ struct CountedWorkloads<'d> {
 
 impl<'d> CountedWorkloads<'d> {
     fn new(draft: &'d Draft<'_>) -> Self {
-        // A job's pods come and go, and a DaemonSet adds the same number to every node.
-        let lasting = draft
-            .services
-            .iter()
-            .filter(|(_, workload)| !["CronJob", "DaemonSet", "Job"].contains(&workload.kind.as_str()));
         let mut stores = BTreeMap::new();
         for store in &draft.stores {
             stores.extend(
@@ -43,7 +38,11 @@ impl<'d> CountedWorkloads<'d> {
             );
         }
         Self {
-            by_label: LabelledItems::new(lasting.map(|(name, workload)| (&workload.labels, *name))),
+            by_label: LabelledItems::new(
+                draft
+                    .counted_workloads()
+                    .map(|(name, workload)| (&workload.labels, name)),
+            ),
             stores,
         }
     }

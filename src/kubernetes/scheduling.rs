@@ -203,6 +203,16 @@ impl<'a, T> PlacementRules<'a, T> {
             .any(|rule| rule.is_exclusive() && rule.domain() >= Some(domain))
     }
 
+    /// The topology spread constraints that keep the pods apart over `domain`. Empty if an anti-affinity does so too.
+    pub(crate) fn sole_constraints(&self, domain: PodDomain) -> Vec<&'a T> {
+        let counted = || self.0.iter().filter(|rule| rule.separation(domain).is_counted());
+        if counted().all(PlacementRule::is_spread) {
+            counted().map(|rule| rule.written).collect()
+        } else {
+            Vec::new()
+        }
+    }
+
     /// The required affinities that may draw all of the pods into one node or zone.
     pub(crate) fn attractions(&self) -> impl Iterator<Item = (&PlacementRule<'a, T>, PodDomain)> {
         let required = self
@@ -248,9 +258,24 @@ pub(crate) struct GroupSpread {
     pub zones: Separation,
     /// The number of zones that the selection of nodes lists, if it lists several.
     pub zone_count: Option<u32>,
+    /// The most pods that can be scheduled, if each needs a node or zone of its own and the selection limits those.
+    pub max_pods: Option<u32>,
+    /// The largest domain that no two of the pods can share.
+    pub exclusive: Option<PodDomain>,
 }
 
 impl GroupSpread {
+    /// The most pods that can be scheduled on so many nodes in each zone, if their rules limit that. `nodes_by_zone` is
+    /// empty if the nodes are unknown.
+    pub(crate) fn max_pods_on(self, nodes_by_zone: &[usize]) -> Option<u32> {
+        let places = match self.exclusive? {
+            PodDomain::Node => nodes_by_zone.iter().sum(),
+            PodDomain::Zone => nodes_by_zone.len(),
+        };
+        let counted = (places > 0).then_some(places as u32);
+        counted.into_iter().chain(self.max_pods).min()
+    }
+
     /// What holds for each of two groups.
     pub(crate) fn or_weaker(self, other: Self) -> Self {
         let weaker = |one: Separation, other: Separation| Separation {
@@ -261,6 +286,9 @@ impl GroupSpread {
             nodes: weaker(self.nodes, other.nodes),
             zones: weaker(self.zones, other.zones),
             zone_count: self.zone_count.into_iter().chain(other.zone_count).min(),
+            // Each group may fill its own places.
+            max_pods: self.max_pods.zip(other.max_pods).map(|(one, other)| one + other),
+            exclusive: self.exclusive.min(other.exclusive),
         }
     }
 }
@@ -351,11 +379,29 @@ impl<'a, T: ObjectTree> SchedulingFields<'a, T> {
     pub(crate) fn spread(&self, pods: &PodGroup<'_>) -> GroupSpread {
         let rules = self.rules(pods);
         let zones = self.selection().listed_values(NodeLabel::Zone);
+        let exclusive = || {
+            [PodDomain::Node, PodDomain::Zone]
+                .into_iter()
+                .filter(|domain| rules.is_exclusive(*domain))
+        };
         GroupSpread {
             nodes: self.spread_over(PodDomain::Node, &rules),
             zones: self.spread_over(PodDomain::Zone, &rules),
             zone_count: zones.map(|zones| zones.len() as u32).filter(|count| *count > 1),
+            max_pods: exclusive()
+                .filter_map(|domain| self.count_allowed(domain, &rules))
+                .min(),
+            exclusive: exclusive().max(),
         }
+    }
+
+    /// The number of nodes or zones that the pods may use, if these fields tell it.
+    fn count_allowed(&self, domain: PodDomain, rules: &PlacementRules<'a, T>) -> Option<u32> {
+        if self.binding_field(domain, rules).is_some() {
+            return Some(1);
+        }
+        let listed = self.selection().listed_values(domain.label())?;
+        Some(listed.len() as u32).filter(|count| *count > 0)
     }
 
     fn spread_over(&self, domain: PodDomain, rules: &PlacementRules<'a, T>) -> Separation {

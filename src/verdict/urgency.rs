@@ -1,13 +1,12 @@
 //! How much a figure or a row matters, beyond its verdict.
 
 use super::model::{Figure, Row, Scenario, Target, Verdict};
-use crate::assess::constants::REDIS_LAG;
 use crate::assess::derivation::Derivation;
 use crate::assess::requirement::{RecoveryResource, RequirementStatus};
 use crate::assess::time::{Bound, Millis};
 
-/// The steps that lose only the latest writes of a store that survives, although nothing limits how many.
-const LATEST_WRITES: [&str; 2] = [REDIS_LAG.name, "dropped-writes"];
+/// The step that loses only the latest writes of a store that survives, although nothing limits how many.
+const LATEST_WRITES: &str = "dropped-writes";
 
 /// The default toleration of a lost node. An outage that waits for an eviction is longer, and a failover is shorter.
 const NOTABLE_OUTAGE: Millis = Millis(300_000);
@@ -47,10 +46,7 @@ impl Row {
         self.loss
             .iter()
             .flat_map(|loss| loss.derivation.counted_steps())
-            .any(|step| {
-                step.has_lost_need()
-                    || (step.time.bound == Bound::Unbounded && !LATEST_WRITES.contains(&step.id.as_str()))
-            })
+            .any(|step| step.has_lost_need() || (step.time.bound == Bound::Unbounded && step.id != LATEST_WRITES))
     }
 
     /// Whether the blueprint leaves open that a copy of the data is left.

@@ -1,5 +1,6 @@
 //! The commands give one answer about the same manifests.
 
+mod doubts;
 mod dumps;
 mod evidence;
 mod own_output;

@@ -67,7 +67,7 @@ fn an_hourly_snapshot_misses_an_rpo_of_an_hour_in_both_forms() {
 }
 
 #[test]
-fn nothing_limits_the_lag_in_either_form() {
+fn an_unlimited_lag_is_a_condition_in_either_form() {
     let shell = Shell::empty();
     let datastore = redis("topology: sentinel, replicasPerShard: 2", "*/30 * * * *");
     shell.write("b.yaml", &blueprint(&datastore));
@@ -79,7 +79,7 @@ fn nothing_limits_the_lag_in_either_form() {
         let results = item_results(&answer(&shell, &format!("assess {command}")));
         assert_eq!(
             results[&("node-loss".to_owned(), name.to_owned())],
-            Passes::No,
+            Passes::Conditionally,
             "{command}"
         );
     }

@@ -69,7 +69,9 @@ fn the_loss_of_redis_has_a_bound_only_where_something_sets_one() {
     let row = derive_row("assessment: {constants: {redis-lag: null}}", "redis-primary", REDIS);
     assert_eq!(best_and_worst(&row["outage"]), (5.5, 14.3));
     assert_eq!(step(&row["outage"], "redis-refresh")["start"], 13.5);
-    assert_eq!(row["loss"]["bound"], "unbounded");
+    assert_eq!(row["loss"]["bound"], "unknown");
+    let lossless = "redis: {sessions: {objectives: {rpo: 0s}}}\nassessment: {constants: {redis-lag: null}}";
+    assert_eq!(derive_row(lossless, "redis-primary", REDIS)["loss"]["verdict"], "fails");
     let bounded =
         "redis: {sessions: {minReplicasToWrite: 1, replicasPerShard: 2}}\nassessment: {constants: {redis-lag: null}}";
     assert_eq!(

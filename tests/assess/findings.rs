@@ -116,7 +116,7 @@ fn a_cause_that_another_rule_finds_fails_the_assessment_and_is_reported_once() {
         ),
         (
             "PG008",
-            "postgres: {main: {members: 2, replication: synchronous-strict}}",
+            "postgres: {main: {members: 2, replication: synchronous-strict, storage: {class: local-path}}}",
         ),
         (
             "PG013",

@@ -107,11 +107,31 @@ fn a_range_ends_where_the_target_does() {
 
 #[test]
 fn no_remediation_is_a_value_that_hagen_would_refuse() {
-    let shell = Shell::with_overlay(LARGE, "assessment: {constants: {redis-lag: null}}");
+    // With one replica, `minReplicasToWrite: 1` would limit the loss, but stop writes after every failover (BP061).
+    let shell = Shell::empty();
+    shell.write(
+        "b.yaml",
+        "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+objectives: {rto: 1h, rpo: 1h}
+regions: {home: {role: primary, zones: [a, b, c]}}
+redis:
+  jobs:
+    platform: hosts
+    topology: sentinel
+    use: queue
+    memory: 1Gi
+    replicasPerShard: 1
+    hosts: {r1: {address: 10.0.1.1, zone: a}, r2: {address: 10.0.2.1, zone: b}}
+    sentinel:
+      hosts: {s1: {address: 10.0.1.2, zone: a}, s2: {address: 10.0.2.2, zone: b}, s3: {address: 10.0.3.2, zone: c}}
+",
+    );
     shell
-        .run("assess b.yaml o.yaml --explain redis-primary")
+        .run("assess b.yaml --explain network-partition")
         .exits(1)
-        .prints("hagen found no single change that is enough")
+        .prints("hagen found no single change")
         .lacks("minReplicasToWrite: 1");
 }
 

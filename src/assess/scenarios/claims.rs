@@ -1,6 +1,8 @@
 //! The data on the volumes of services and jobs: what a fault loses, and what brings it back.
 
 use super::case::{Effect, FaultCase};
+use super::redis_persistence::unsaved_writes;
+use super::restores::emptying_time;
 use super::system::{System, SystemPart};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
@@ -10,6 +12,7 @@ use crate::assess::survival::declared::{CopySearch, StoreCopy};
 use crate::assess::survival::volumes::{VolumeFault, is_restored, volume_backup_requirement, volume_requirement};
 use crate::assess::time::Time;
 use crate::blueprint::Service;
+use crate::blueprint::raw::AppendFsync;
 use crate::path;
 use crate::plan::pod_volumes::{PodVolume, pod_volumes};
 
@@ -159,9 +162,20 @@ fn pvc_backup_source(
     };
     Some(VolumeDataSource {
         need,
-        loss: loss.into(),
+        loss: Derivation::from(loss).then(snapshot_lag(pods)),
         restore,
     })
+}
+
+/// A copy of the files of a Redis without an append-only file holds only its last snapshot.
+fn snapshot_lag(pods: &SystemPart<'_, Service>) -> Derivation {
+    let Some(store) = pods.system.store_written_by(pods) else {
+        return Derivation::default();
+    };
+    match &store.persistence {
+        Some(persistence) if persistence.append_fsync == AppendFsync::Never => unsaved_writes(&store, persistence),
+        Some(_) | None => Derivation::default(),
+    }
 }
 
 /// The best backup or standby of the declared store that the pods run, if they run one.
@@ -235,6 +249,10 @@ pub(super) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
                 "X-PG-4",
             );
             outage = pods.time_to_respond(alarm).then(decide.by_people()).then(outage);
+        } else if let Some((_, store)) = pods.blueprint.store_of_service(&pods.name)
+            && store.is_redis()
+        {
+            outage = emptying_time(&pods);
         }
         (pods.item, Effect::new(outage).with_loss(recovery.loss))
     });

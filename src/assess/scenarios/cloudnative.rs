@@ -3,6 +3,7 @@
 use super::case::Effect;
 use super::commits::{crash_loss, leaderless_alarm, local_commit, standby_count_field, unconfirmed_standbys};
 use super::hit::{CopyPlacement, Hit};
+use super::reattachment::or_reattachment;
 use super::system::SystemPart;
 use super::{restores, service};
 use crate::assess::constants as constant;
@@ -125,25 +126,36 @@ pub(super) fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect
             .repair_step(why, "F-CN-122")
             .with_input(&cluster.field_path("members"), members.count())
     };
-    let stuck = |repair: Term| Effect::new(cluster.time_to_respond(leaderless_alarm(cluster)).then(repair));
-    if left == 0 {
-        return restores::memberless_effect(cluster, hit, repair("no instance is left"));
-    }
-    let loss = if takes_standbys {
+    let loss = if members.count() == 1 {
+        crash_loss(cluster)
+    } else if takes_standbys {
         asynchronous_loss(cluster)
     } else {
         failover_loss(cluster)
     };
+    if left == 0 {
+        let obstacle = repair("no instance is left");
+        let restored = restores::memberless_effect(cluster, hit, obstacle.clone());
+        return or_reattachment(cluster, hit, &obstacle, restored, loss);
+    }
+
+    let stuck = |obstacle: Term| {
+        let repaired = cluster
+            .time_to_respond(leaderless_alarm(cluster))
+            .then(obstacle.clone());
+        let repaired = Effect::new(repaired).with_loss(loss.clone());
+        or_reattachment(cluster, hit, &obstacle, repaired, loss.clone())
+    };
     // A lost member stays among those that may have confirmed a commit only where the quorum never shrinks.
     let is_strict = spec.replication == Replication::SynchronousStrict;
     if is_strict && left <= wanted {
-        return stuck(repair("strict mode blocks writes without enough standbys")).with_loss(loss);
+        return stuck(repair("strict mode blocks writes without enough standbys"));
     }
     if cluster.blueprint.merged_cluster(cluster).has_failover_quorum()
         && (takes_standbys || is_strict && members.max_lost(hit) > wanted)
     {
         let why = "the standbys that are left may lack commits, so the operator promotes none of them";
-        return stuck(unconfirmed_standbys(cluster, why, "F-CN-122", members.max_lost(hit))).with_loss(loss);
+        return stuck(unconfirmed_standbys(cluster, why, "F-CN-122", members.max_lost(hit)));
     }
     Effect::new(with_pool_return(cluster, hit, failover_time(cluster))).with_loss(loss)
 }

@@ -97,6 +97,16 @@ pub(crate) fn unconfirmed_standbys(cluster: &CommitPart<'_>, why: &str, source: 
     repair.requiring(need)
 }
 
+/// The writes of an asynchronous Patroni leader since it last published its position. No limit on the lag covers them.
+pub(super) fn unpublished_writes(ttl: Duration, wait: Duration) -> Term {
+    Term::new(
+        "unpublished",
+        "the standbys may lack the latest writes",
+        Time::new(0, wait.millis() / 2, ttl.millis()),
+        "ttl (X-PT-10, X-PT-14)",
+    )
+}
+
 pub(super) fn lease_expiry(ttl: Duration, wait: Duration, consensus: ConsensusKind) -> Term {
     let (late, source) = match consensus {
         ConsensusKind::Etcd => (0, "ttl − loopWait … ttl (X-PT-1)"),

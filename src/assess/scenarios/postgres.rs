@@ -1,9 +1,10 @@
 //! Failures of PostgreSQL inside its region.
 
 use super::case::{Effect, FaultCase};
-use super::commits::{crash_loss, lease_expiry, local_commit, unconfirmed_standbys};
+use super::commits::{crash_loss, lease_expiry, local_commit, unconfirmed_standbys, unpublished_writes};
 pub(crate) use super::commits::{leaderless_alarm, no_loss};
 use super::hit::{CopyPlacement, Hit};
+use super::reattachment::or_reattachment;
 use super::system::{System, SystemPart, map_effects};
 use super::{backup, restores, service};
 use super::{cloudnative, merged_cluster};
@@ -100,12 +101,7 @@ fn asynchronous_loss(cluster: &AssessedPatroni<'_>) -> Derivation {
     let lag = spec.failover.maximum_lag;
     let rate = spec.data.as_ref().and_then(|data| data.wal_per_hour);
     let behind = rate.map_or(0, |rate| lag.get().saturating_mul(3_600_000) / rate.get().max(1));
-    let recent = Term::new(
-        "unpublished",
-        "the standbys may lack the latest writes",
-        Time::new(0, spec.failover.loop_wait.millis() / 2, ttl.millis()),
-        "ttl (X-PT-10, X-PT-14)",
-    );
+    let recent = unpublished_writes(ttl, spec.failover.loop_wait);
     let recent = match local_commit(cluster) {
         Some(value) => recent.with_input(&cluster.field_path("parameters.synchronous_commit"), value),
         None if spec.replication.is_synchronous() => {
@@ -336,19 +332,27 @@ pub(crate) fn loss_effect(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Effect
 
 fn lost_under_patroni(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Effect {
     let layout = PatroniPlacement::new(cluster);
-    let loss = match (layout.members.min_remaining(hit), layout.members.max_lost(hit)) {
-        (0, _) => backup::archive_loss(cluster),
-        (_, 0) => no_loss(),
+    let is_memberless = layout.members.min_remaining(hit) == 0;
+    let loss = match layout.members.max_lost(hit) {
+        0 => no_loss(),
+        _ if layout.members.count() == 1 => crash_loss(cluster),
         _ if layout.members.max_lost(hit.last_failure()) > cluster.spec.synchronous_nodes as usize => {
             asynchronous_loss(cluster)
         }
         _ => failover_loss(cluster),
     };
     if let Some(obstacle) = layout.recovery_blocker(cluster, hit) {
-        if layout.members.min_remaining(hit) == 0 && !layout.has_stranded_etcd(hit) {
-            return restores::memberless_effect(cluster, hit, obstacle);
-        }
-        return Effect::new(cluster.time_to_respond(leaderless_alarm(cluster)).then(obstacle)).with_loss(loss);
+        let repair = cluster
+            .time_to_respond(leaderless_alarm(cluster))
+            .then(obstacle.clone());
+        let blocked = if !is_memberless {
+            Effect::new(repair).with_loss(loss.clone())
+        } else if layout.has_stranded_etcd(hit) {
+            Effect::new(repair).with_loss(backup::archive_loss(cluster))
+        } else {
+            restores::memberless_effect(cluster, hit, obstacle.clone())
+        };
+        return or_reattachment(cluster, hit, &obstacle, blocked, loss);
     }
     let moved = layout.address_moves(cluster, hit);
     if layout.members.max_lost(hit) == 0 {

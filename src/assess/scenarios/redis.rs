@@ -20,6 +20,7 @@ type RedisPart<'a> = SystemPart<'a, Redis>;
 
 /// The rendered `min-replicas-max-lag`.
 const MAX_LAG: Duration = Duration::from_secs(10);
+const LAGS: &str = "a replica lags";
 
 /// The region in which a store is assessed: that of its part, or else the first one that runs it.
 pub(crate) fn home_region<'a>(store: &RedisPart<'a>) -> &'a Region {
@@ -109,27 +110,35 @@ pub(super) fn election_time<T>(
     .then(refresh)
 }
 
+/// The writes that the promoted replica of any Redis may lack. `limit` is `min-replicas-max-lag`, if the primary
+/// refuses writes without a current replica.
+///
+/// A lag that the blueprint states as a constant takes precedence. Without either, the lag is unknown, as it is for an
+/// asynchronous PostgreSQL.
+pub(super) fn replica_lag<T>(store: &SystemPart<'_, T>, limit: Option<Duration>) -> Term {
+    let stated = store.constant_term(constant::REDIS_LAG);
+    let lag = match limit {
+        _ if stated.time.bound == Bound::Known => stated.with_description(LAGS),
+        Some(limit) => Term::new(
+            constant::REDIS_LAG.name,
+            LAGS,
+            Time::new(0, 0, limit.millis()),
+            "min-replicas-max-lag (X-RD-4)",
+        ),
+        None => stated,
+    };
+    // No write waits for a replica, so an RPO of zero fails whatever the lag is.
+    Term {
+        is_never_zero: lag.time.bound == Bound::Unknown,
+        ..lag
+    }
+}
+
 /// The data loss of a failover: the replica's lag.
 pub(crate) fn failover_loss(store: &RedisPart<'_>) -> Option<Derivation> {
     let least = store.spec.min_replicas_to_write;
-    let at = store.field_path("minReplicasToWrite");
-    let lag = store.constant_term(constant::REDIS_LAG).with_input(&at, least);
-    backup::keeps_data(store).then(|| {
-        if lag.time.bound == Bound::Known {
-            lag.with_description("a replica lags").into()
-        } else if least > 0 {
-            Term::new(
-                "redis-lag",
-                "a replica lags",
-                Time::new(0, 0, MAX_LAG.millis()),
-                "min-replicas-max-lag (X-RD-4)",
-            )
-            .with_input(&at, least)
-            .into()
-        } else {
-            lag.into()
-        }
-    })
+    let lag = replica_lag(store, (least > 0).then_some(MAX_LAG));
+    backup::keeps_data(store).then(|| lag.with_input(&store.field_path("minReplicasToWrite"), least).into())
 }
 
 /// Whether enough voters are left for an election.

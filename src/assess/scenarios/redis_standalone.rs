@@ -3,17 +3,16 @@
 use super::backup::whole_shard_loss;
 use super::case::Effect;
 use super::hit::Hit;
+use super::reattachment::{can_reattach, pod_deletion, volume_move};
+use super::redis_persistence::unsaved_writes;
 use super::system::SystemPart;
 use super::{backup, decision, rescheduling, restores, service};
 use crate::assess::constants::{self as constant, Constant};
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::people::Alarm;
-use crate::assess::requirement::RecoveryResource;
 use crate::assess::time::Time;
-use crate::blueprint::raw::AppendFsync;
 use crate::blueprint::redis_topology::EPHEMERAL_TOLERATION;
 use crate::blueprint::service::START;
-use crate::blueprint::units::Duration;
 use crate::blueprint::{Redis, Region};
 use crate::plan::alert_timing;
 
@@ -31,8 +30,10 @@ pub(super) fn loss_effect(store: &SystemPart<'_, Redis>, region: &Region, hit: H
             let repair = store.repair_step("no zone is left for the only server", SOURCE);
             Effect::new(response_time(store).then(repair)).with_loss(whole_shard_loss(store))
         }
-        Hit::Nodes(_) if has_volume => Effect::new(reattachment_time(store)).with_loss(crash_loss(store)),
-        Hit::Zones(_) if has_volume => {
+        Hit::Nodes(_) | Hit::Zones(_) if has_volume && can_reattach(store.spec.storage.as_ref(), region, hit) => {
+            Effect::new(reattachment_time(store)).with_loss(crash_loss(store))
+        }
+        Hit::Nodes(_) | Hit::Zones(_) if has_volume => {
             Effect::new(new_volume_time(store, region, hit)).with_loss(whole_shard_loss(store))
         }
         Hit::Nodes(_) | Hit::Zones(_) => Effect::new(rescheduling_time(store, hit)).with_loss(crash_loss(store)),
@@ -71,22 +72,14 @@ fn rescheduling_time(store: &SystemPart<'_, Redis>, hit: Hit<'_>) -> Derivation 
     steps.then(start_time(store))
 }
 
-/// A StatefulSet keeps the pod of an unreachable node until somebody deletes it.
 fn reattachment_time(store: &SystemPart<'_, Redis>) -> Derivation {
-    let deletion = store
-        .constant_term(constant::INTERVENTION)
-        .with_description("the on-call engineer deletes the lost pod of the only server");
-    let movable = RecoveryResource::Volume.assumed(
-        &store.field_path("storage"),
-        format!("another node in its zone can attach the volume of {}", store.item),
-    );
     response_time(store)
-        .then(deletion)
-        .then(store.constant_term(constant::VOLUME_DETACH).requiring([movable]))
+        .then(pod_deletion(store, "it is the only server"))
+        .then(volume_move(store))
         .then(start_time(store))
 }
 
-/// The volume is lost with its zone. A cache starts empty in another zone, while other data needs a backup.
+/// The volume is lost with its node or zone. A cache starts empty elsewhere, while other data needs a backup.
 fn new_volume_time(store: &SystemPart<'_, Redis>, region: &Region, hit: Hit<'_>) -> Derivation {
     let replacement = store
         .constant_term(constant::INTERVENTION)
@@ -99,12 +92,17 @@ fn new_volume_time(store: &SystemPart<'_, Redis>, region: &Region, hit: Hit<'_>)
     let needs = backup.and_then(|backup| restores::replacement_needs(store, region, hit, &backup.to));
     let restore = needs.map(|needs| store.constant_term(constant::REDIS_RESTORE).requiring(needs));
     let work = restore.map(|restore| replacement.then(start_time(store)).then(restore));
+    let place = if matches!(hit, Hit::Zones(_)) {
+        "in the lost zone"
+    } else {
+        "on the lost node"
+    };
     let mut repair = store
-        .repair_step("the only server and its volume are in the lost zone", SOURCE)
+        .repair_step(&format!("the only server and its volume are {place}"), SOURCE)
         .with_input(&store.field_path("topology"), "standalone");
     // The advice points at the first input.
     repair.inputs.rotate_right(1);
-    // Without `minReplicasToWrite`, a failover has no limit on the lost writes, and would miss the RPO instead.
+    // Without `minReplicasToWrite`, nothing limits the writes that a failover loses.
     repair.outside_fix = Some(
         "for a failover, use a Redis with `topology: sentinel` and `minReplicasToWrite: 1`; for a restore, keep a \
          `backup` outside the zone"
@@ -113,32 +111,11 @@ fn new_volume_time(store: &SystemPart<'_, Redis>, region: &Region, hit: Hit<'_>)
     response_time(store).then(decision::restore_or_repair(store, work, repair))
 }
 
-/// The writes that the server has not brought to its disk when it dies.
+/// The data loss if the server dies, and its volume survives.
 fn crash_loss(store: &SystemPart<'_, Redis>) -> Option<Derivation> {
     if !backup::keeps_data(store) || !store.spec.has_volume() {
         return backup::snapshot_loss(store);
     }
 
-    let at = store.field_path("persistence.appendFsync");
-    Some(match store.spec.persistence.append_fsync {
-        AppendFsync::Always => backup::intact_data(),
-        AppendFsync::Everysec => {
-            let time = Time::new(0, 1000, 2000);
-            let unsynced = Term::new("redis-fsync", "the latest writes are not on the disk yet", time, SOURCE);
-            unsynced.with_input(&at, "everysec").into()
-        }
-        AppendFsync::Never => local_snapshot_age(store)
-            .with_input(&at, "never")
-            .then(store.constant_term(constant::REDIS_SNAPSHOT)),
-    })
-}
-
-/// Only a rule that a single change triggers limits the age: 3600 s of `3600 1` and `300 100`.
-fn local_snapshot_age(store: &SystemPart<'_, Redis>) -> Term {
-    let what = "the last snapshot on the volume lacks the latest writes";
-    let rules = store.spec.persistence.snapshots.iter();
-    match rules.filter_map(|rule| rule.strip_suffix(" 1")?.parse().ok()).min() {
-        Some(seconds) => Term::new("redis-save", what, Time::up_to(Duration::from_secs(seconds)), SOURCE),
-        None => Term::unbounded("redis-save", what, SOURCE),
-    }
+    Some(unsaved_writes(store, &store.spec.persistence))
 }

@@ -13,6 +13,7 @@ use crate::assess::requirement::{RecoveryResource, Requirement, RequirementStatu
 use crate::assess::survival::backup::{self, provider_retention, retention_requirement};
 use crate::assess::survival::existing_backups::ExistingBackups;
 use crate::assess::survival::volumes::VolumeFault;
+use crate::assess::time::Bound;
 use crate::assess::{dump, guided};
 use crate::blueprint::offer::Days;
 use crate::blueprint::raw::Reference;
@@ -87,7 +88,15 @@ fn is_exported(store: &SystemPart<'_, Redis>) -> bool {
     store.spec.backup.is_some() && store.blueprint.spec.creates_memorystore(&store.spec)
 }
 
-/// Without a usable snapshot, people empty the store. That ends the outage and loses the data.
+/// The outage of any damaged Redis without a usable backup. Emptying it ends the outage, and loses the data.
+pub(super) fn emptying_time<T>(store: &SystemPart<'_, T>) -> Derivation {
+    let work = store
+        .constant_term(constant::REDIS_RESTORE)
+        .with_description("the on-call engineer empties the Redis, because nothing can be restored");
+    time_to_decide(store).then(work)
+}
+
+/// The restore of a Redis under `redis`. Without a usable snapshot, it is emptied.
 pub(super) fn redis_restore(store: &SystemPart<'_, Redis>, newest_is_bad: bool) -> Effect {
     let work = if store.is_self_hosted() || is_exported(store) {
         store.constant_term(constant::REDIS_RESTORE).into()
@@ -105,9 +114,14 @@ pub(super) fn redis_restore(store: &SystemPart<'_, Redis>, newest_is_bad: bool) 
     let decided = time_to_decide(store);
     let kept = retention_requirement(store.blueprint, &at, kept, decided.worst());
     let loss = snapshot_loss(store).map(|loss| if newest_is_bad { loss.clone().then(loss) } else { loss });
-    Effect::new(decided.then(work))
-        .with_loss(loss.map(|loss| with_retention(loss, kept)))
-        .note(UNNOTICED)
+    let loss = loss.map(|loss| with_retention(loss, kept));
+    let is_emptied = store.is_self_hosted() && loss.iter().any(|loss| loss.time.bound == Bound::Unbounded);
+    let outage = if is_emptied {
+        emptying_time(store)
+    } else {
+        decided.then(work)
+    };
+    Effect::new(outage).with_loss(loss).note(UNNOTICED)
 }
 
 pub(crate) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {

@@ -129,6 +129,30 @@ fn unusable_archive(merged: MergedCluster<'_>) -> Option<Requirement> {
     ))
 }
 
+/// The warning of `hagen validate` that leaves open whether the rendered Cluster has an archive that can be restored.
+fn doubtful_archive(blueprint: &Blueprint, merged: MergedCluster<'_>) -> Option<Requirement> {
+    let cluster = merged.cluster;
+    if merged.assumes_version(blueprint.spec.postgres.get(cluster.name.as_str())?) {
+        let at = path!["postgres", cluster.name, "version"];
+        let reason = format!(
+            "{} may run another major version than {}, and a backup can be restored only with its own",
+            cluster.name, cluster.spec.version
+        );
+        return Some(Backup.unknown(&at, reason, format!("set `{at}` to the major version that runs now")));
+    }
+
+    let at = merged.endpoint_override(blueprint.archive_destination(cluster)?)?;
+    let reason = format!(
+        "the archive of {} goes to another object store than its destination names, which may lack the bucket",
+        cluster.name
+    );
+    Some(Backup.unknown(
+        &at,
+        reason,
+        format!("remove `{at}`, or give the destination the same `endpoint`"),
+    ))
+}
+
 /// An existing Cluster may have backups that hagen does not render, or that the sources did not show.
 fn unseen_backup(merged: MergedCluster<'_>, at: &Path) -> Requirement {
     let name = &merged.cluster.name;
@@ -166,6 +190,8 @@ pub(crate) fn postgres_backup(blueprint: &Blueprint, cluster: &Postgres) -> Requ
     } else if cluster.spec.backup.is_none() {
         missing_backup(&at)
     } else if let Some(need) = unusable_archive(merged) {
+        need
+    } else if let Some(need) = doubtful_archive(blueprint, merged) {
         need
     } else if let Some(field) = stopped_schedule(merged) {
         Backup.assumed(&field, "a restore can replay all WAL since an old base backup")

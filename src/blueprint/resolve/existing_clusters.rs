@@ -8,7 +8,6 @@ use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::{Postgres, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
-use crate::document::url::UrlParts;
 use crate::knowledge::cron::Schedule;
 use crate::path;
 
@@ -83,15 +82,13 @@ impl Resolver<'_> {
 
     /// A manifest without an image is imported without `version`. That matters once hagen chooses the image.
     fn check_assumed_version(&mut self, at: &Path, merged: MergedCluster<'_>) {
-        let cluster = merged.cluster;
-        let written = self.extensions.postgres.get(cluster.name.as_str());
-        let is_known = merged.names_image() || written.is_some_and(|written| written.version.is_some());
-        if is_known || cluster.spec.cluster_id().is_none() || merged.keeps(KeptGroup::Pods) {
+        let written = self.spec.postgres.get(merged.cluster.name.as_str());
+        if !written.is_some_and(|written| merged.assumes_version(written)) {
             return;
         }
         let title = format!(
             "hagen assumes that this Cluster runs PostgreSQL {}",
-            cluster.spec.version
+            merged.cluster.spec.version
         );
         self.problems.push(
             Diagnostic::warning("BP670", Place::Key(at.clone()), title)
@@ -152,22 +149,11 @@ impl Resolver<'_> {
 
     /// After a move to another destination, the new bucket would be requested from the former object store.
     fn check_overridden_endpoint(&mut self, merged: MergedCluster<'_>) {
-        let url = merged.block.object_store.spec.at("configuration.endpointURL").as_str();
-        let reference = merged.cluster.spec.backup.as_ref().and_then(|backup| backup.to.first());
-        let Some((url, reference)) = url.filter(|url| !url.is_empty()).zip(reference) else {
+        let Some(reference) = merged.cluster.spec.backup.as_ref().and_then(|backup| backup.to.first()) else {
             return;
         };
-        let Some(destination) = self.spec.backup.get(reference.parts().1) else {
-            return;
-        };
-
-        let host = UrlParts::split(url).host_and_port().0.trim_end_matches('.');
-        let agrees = match &destination.endpoint {
-            Some(endpoint) => raw::endpoint_host(endpoint.as_str()) == host,
-            None => host.ends_with(".amazonaws.com"),
-        };
-        if !agrees {
-            let winner = merged.block_field("objectStore.spec.configuration.endpointURL");
+        let destination = self.spec.backup.get(reference.parts().1);
+        if let Some(winner) = destination.and_then(|destination| merged.endpoint_override(destination)) {
             self.warn_of_override(winner, &format!("the endpoint of `{reference}`"));
         }
     }

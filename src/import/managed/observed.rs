@@ -23,7 +23,9 @@ pub(super) fn observed_fields(
     renders_archive: bool,
 ) -> Map<String, Value> {
     let declared = store.spec.clone();
-    let wanted = cluster["spec"]["instances"].as_u64().unwrap_or(1) as u32;
+    // The blueprint derives the pending instances from the placement rules, so that they follow an edit of those.
+    let instances = cluster["spec"]["instances"].as_u64().unwrap_or(1) as u32;
+    let wanted = instances.saturating_sub(store.pending_members);
     let mut observed = ObservedInstances {
         places: declared.places,
         unready: wanted.saturating_sub(declared.members.unwrap_or(wanted)),
@@ -62,9 +64,11 @@ pub(super) fn observed_fields(
     remove_nulls(&mut fields);
     let mut entries = Map::from_iter((fields != json!({})).then(|| ("observed".to_owned(), fields)));
 
-    // Without pods, only the nodes that the Cluster names tell its zones.
-    let hosts = listed_hosts(&cluster["spec"]["affinity"]).unwrap_or_default();
-    let counted = count_hosts_by_zone(objects, &hosts);
+    // Without pods, only the nodes that the Cluster names or selects tell its zones.
+    let counted = match listed_hosts(&cluster["spec"]["affinity"]) {
+        Some(hosts) => count_hosts_by_zone(objects, &hosts),
+        None => store.eligible_nodes.clone(),
+    };
     if observed.places.is_empty() && !counted.is_empty() {
         entries.insert("eligibleNodes".to_owned(), json!(counted));
     }

@@ -22,7 +22,7 @@ use crate::kubernetes::node_selection::NodeSelection;
 use crate::path;
 use claims::{CLAIM, describe_ordinals, merge_ordinals};
 pub(super) use claims::{class_name, describe_claim};
-pub(super) use nodes::implied_node;
+pub(super) use nodes::{count_instance_nodes, implied_node};
 use pods::reported_ready;
 pub(super) use pods::{PodsByLabel, is_ready, pod_place};
 pub(super) use zones::{

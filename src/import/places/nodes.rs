@@ -96,6 +96,33 @@ pub(super) fn ready_nodes(objects: &NamespaceObjects<'_>, used: &BTreeSet<&str>)
     ready.map(describe).collect()
 }
 
+/// The number of ready nodes in each zone that the `affinity` of a CloudNativePG Cluster allows. `None` unless the sources
+/// have Nodes, and show their zones.
+pub(in crate::import) fn count_instance_nodes(
+    objects: &NamespaceObjects<'_>,
+    affinity: &Value,
+) -> Option<BTreeMap<String, u32>> {
+    objects.of_kind("Node").next()?;
+    let selection = NodeSelection::new(&affinity["nodeSelector"], &affinity["nodeAffinity"]);
+    let mut counts = BTreeMap::new();
+    for (name, node) in objects.of_kind("Node") {
+        let observed = ObservedNode {
+            name: name.to_owned(),
+            zone: node_zone(objects, name),
+            labels: Fields(node["metadata"]["labels"].as_object().cloned().unwrap_or_default()),
+            taints: node_taints(&node["spec"]),
+            free: None,
+            others: None,
+        };
+        let is_allowed =
+            observed.is_selected(&selection) && observed.repelling_taint(&affinity["tolerations"]).is_none();
+        if is_allowed && ready_condition(node) != Some(false) {
+            *counts.entry(observed.zone?).or_default() += 1;
+        }
+    }
+    Some(counts)
+}
+
 /// The only node of a dump without nodes. Kubernetes' own DaemonSets have a pod on every node.
 pub(in crate::import) fn implied_node(objects: &[SourceObject]) -> Option<SourceObject> {
     let pods = objects.iter().filter(|object| object.value["kind"] == "Pod");

@@ -13,6 +13,7 @@ mod object_store;
 mod operated;
 mod operated_backups;
 mod operated_helpers;
+mod operated_placement;
 pub(super) mod pod_groups;
 pub(super) mod unseen;
 mod vendors;

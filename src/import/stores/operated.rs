@@ -8,6 +8,9 @@ use super::ArchiveFaults;
 use super::conversion::{MAX_COUNT, StoreConversion};
 use super::operated_backups::{add_backups, find_backed_up};
 use super::operated_helpers::HelperSources;
+use super::operated_placement::{
+    confine_to_nodes, doubt_shared_constraint, drop_pending_members, list_counted_pods, member_labels,
+};
 use super::pod_groups::{LabelledItems, is_primary};
 use super::vendors::vendor_field;
 use crate::blueprint::declared_stores::{MemberVolume, SpreadRule};
@@ -45,15 +48,25 @@ pub(super) fn import_operated(
     let pods = LabelledItems::new(objects.of_kind("Pod").map(|(_, pod)| (&pod["metadata"]["labels"], pod)));
     let helpers = HelperSources::new(objects, &pods, &stores, draft);
     let backed_up = find_backed_up(objects);
-    for ((name, kind), store) in by_name {
+    let counted = list_counted_pods(&stores, draft);
+    let counted = counted.iter().enumerate();
+    let counted = LabelledItems::new(counted.map(|(entry, (name, labels))| (labels, (entry, name.as_str()))));
+    for (position, ((name, kind), store)) in by_name.into_iter().enumerate() {
         let object = objects.find(kind, name);
         let groups = || store.pods.iter().filter(|group| group.part == StorePodRole::Members);
         let members: Vec<&Value> = groups().flat_map(|group| pods.of_group(store.runner, group)).collect();
         let mut own = StoreConversion::new(store);
+        let mut pending = 0;
+        let mut eligible_nodes = BTreeMap::new();
         if members.is_empty() {
-            count_without_pods(&mut own, objects, object)
+            count_without_pods(&mut own, objects, object);
+            if store.runner == StoreRunner::CloudNativePg {
+                eligible_nodes = confine_to_nodes(&mut own, objects, object);
+            }
+            pending = drop_pending_members(&mut own, &eligible_nodes);
+            doubt_shared_constraint(&mut own, &counted, position);
         } else {
-            place_members(&mut own, objects, object, &members)
+            place_members(&mut own, objects, object, &members);
         }
         place_in_pinned_zone(&mut own);
         if store.runner == StoreRunner::CloudNativePg {
@@ -70,7 +83,6 @@ pub(super) fn import_operated(
                 .unread
                 .push("it replicates from another datastore, whose loss is not checked here".to_owned());
         }
-        let labels = groups().take(1).flat_map(|group| &group.labels);
         let entry = ImportedStore {
             name: name.to_owned(),
             object: Some(name.to_owned()),
@@ -81,9 +93,9 @@ pub(super) fn import_operated(
                 .iter()
                 .any(|site| faults.other_writer(store, site).is_some()),
             storage_classes: vec![storage_class(store, object).map(str::to_owned)],
-            pod_labels: labels
-                .filter_map(|(key, value)| Some(((*key).to_owned(), value.clone()?)))
-                .collect(),
+            pod_labels: member_labels(store),
+            pending_members: pending,
+            eligible_nodes,
             ..ImportedStore::default()
         };
         own.finish(draft, entry);

@@ -76,9 +76,12 @@ impl<'a, T: Copy> LabelledItems<'a, T> {
     }
 
     /// The items that a selector matches. Only a selector with `matchLabels` is looked up.
-    pub(in crate::import) fn selected_by<'s>(&'s self, selector: &'s Value) -> impl Iterator<Item = (&'a Value, T)> {
-        let labels = selector["matchLabels"].entries();
-        let lists = labels.filter_map(|(key, value)| self.0.get(&(key, str_or_empty(value))));
+    pub(in crate::import) fn selected_by<'s>(
+        &'s self,
+        selector: &'s impl ObjectTree,
+    ) -> impl Iterator<Item = (&'a Value, T)> {
+        let labels = selector.child("matchLabels").entries();
+        let lists = labels.filter_map(|(key, value)| self.0.get(&(key, value.text(""))));
         let rarest = lists.min_by_key(|list| list.len()).into_iter().flatten();
         rarest.filter(|(labels, _)| selects_labels(selector, *labels)).copied()
     }

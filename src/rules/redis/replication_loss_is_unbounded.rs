@@ -32,6 +32,7 @@ use super::config_files::{first_argument, is_on};
 use super::contents::{durable_contents, target_item};
 use super::servers::redis_settings;
 use crate::assess::scenarios::figures;
+use crate::assess::time::Bound;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::plan::targets;
@@ -71,9 +72,12 @@ fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Dia
         let Some(rpo) = targets.min_by_key(|rpo| rpo.value) else {
             continue;
         };
-        let Some(loss) = figures::redis_failover_loss(&redis).filter(|loss| loss.exceeds(rpo.value)) else {
+        let Some(loss) = figures::redis_failover_loss(&redis) else {
             continue;
         };
+        if loss.time.bound == Bound::Known && !loss.exceeds(rpo.value) {
+            continue;
+        }
         let timeout = redis.spec.node_timeout;
         let followed = timeout.millis().saturating_mul(11);
         if rpo.value.millis() == 0 || rpo.value.millis() >= followed {

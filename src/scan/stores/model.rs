@@ -100,6 +100,8 @@ pub(crate) struct DataStore<'a> {
     pub spread: Option<GroupSpread>,
     /// The fault of a topology spread constraint that is meant to spread the members over zones.
     pub zone_rule_defect: Option<Stated<RuleDefect>>,
+    /// The topology spread constraints over zones, if nothing else keeps the members in different zones.
+    pub zone_constraints: Vec<Node>,
     /// The only zone that the members' selector allows.
     pub pinned_zone: Option<String>,
     pub replication: Option<Stated<StoreReplication>>,
@@ -158,6 +160,7 @@ impl<'a> DataStore<'a> {
             over_zones: None,
             spread: None,
             zone_rule_defect: None,
+            zone_constraints: Vec::new(),
             pinned_zone: None,
             replication: None,
             is_standby: false,

@@ -48,6 +48,7 @@ impl<'a> SchedulingFields<'a> {
         store.over_zones = Some(locate(PodDomain::Zone, spread.zones));
         store.spread = Some(spread);
         store.zone_rule_defect = locate_defect(&rules, at);
+        store.zone_constraints = rules.sole_constraints(PodDomain::Zone).into_iter().cloned().collect();
         store.pinned_zone = self.pinned_zone();
     }
 

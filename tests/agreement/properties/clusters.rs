@@ -14,6 +14,7 @@ pub(super) enum Fault {
     ImpossibleHour,
     ImpossibleDate,
     MissingSeconds,
+    FiveFields,
     OtherMethod,
     NoFsync,
 }
@@ -119,6 +120,8 @@ impl Cluster {
             Some(Fault::ImpossibleHour) => "0 0 24 * * *",
             Some(Fault::ImpossibleDate) => "0 0 2 30 2 *",
             Some(Fault::MissingSeconds) => "2 * * *",
+            // It means every Sunday, but names a month 0.
+            Some(Fault::FiveFields) => "0 2 * * 0",
             _ => schedule,
         };
         let method = if self.fault == Some(Fault::OtherMethod) {

@@ -1,6 +1,7 @@
 //! One system has one verdict, whatever form it has. `HAGEN_SEEDS=0..20` tries more systems.
 
 mod clusters;
+mod datastores;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,6 +11,7 @@ use super::{Passes, answer, documents, item_results, list_figures};
 use crate::assess::properties::generator::{Dice, merge_into, seeds};
 use crate::support::Shell;
 use clusters::{Cluster, Fault, pick};
+use datastores::Datastore;
 
 const SCENARIOS: [&str; 3] = ["node-loss", "zone-loss", "data-corruption"];
 
@@ -73,15 +75,75 @@ fn importing_or_rendering_never_turns_a_verdict() {
     assert_eq!(seen.len(), 2, "the systems must both pass and fail");
 }
 
+/// The result of the outage and of the data loss of one item.
+fn figure_results(report: &Value, scenario: &str, name: &str) -> [Option<Passes>; 2] {
+    let all = report["scenarios"].as_array().unwrap();
+    let rows = &all.iter().find(|known| known["id"] == scenario).unwrap()["rows"];
+    let has_item = |row: &&Value| {
+        let mut items = row["items"].as_array().unwrap().iter();
+        items.any(|item| item.as_str().unwrap().split_once('.').unwrap().1 == name)
+    };
+    let rows = Vec::from_iter(rows.as_array().unwrap().iter().filter(has_item));
+    assert!(!rows.is_empty(), "{scenario} has no row for {name}");
+    ["outage", "loss"].map(|figure| rows.iter().filter_map(|row| Passes::of(&row[figure])).max())
+}
+
+#[test]
+fn rendering_a_datastore_never_turns_its_verdict_or_that_of_its_client() {
+    let mut seen = BTreeSet::new();
+    for seed in seeds() {
+        let dice = &mut Dice(seed);
+        let mut all = Vec::new();
+        for topology in ["standalone", "sentinel", "cluster"] {
+            all.push(Datastore::redis(topology.to_owned(), topology, dice));
+        }
+        for manager in ["patroni", "cloudnative-pg"] {
+            all.push(Datastore::postgres(format!("one-{manager}"), manager, 1, dice));
+            let members = pick(dice, &[2, 3]);
+            all.push(Datastore::postgres(format!("all-{manager}"), manager, members, dice));
+        }
+        let rto = pick(dice, &["5m", "30m", "2h"]);
+        let rpo = pick(dice, &["0s", "1m", "10m", "2h"]);
+
+        let shell = Shell::empty();
+        shell.write("b.yaml", &documents([datastores::blueprint(&all, rto, rpo)]));
+        shell.write("dump.yaml", &shell.run("render b.yaml --stdout").exits(0).out);
+        let written = answer(&shell, "assess b.yaml");
+        let rendered = answer(&shell, &format!("assess --from dump.yaml --rto {rto} --rpo {rpo}"));
+
+        for datastore in &all {
+            let names = [
+                (datastore.name.clone(), datastore.rendered_name()),
+                (datastore.client(), datastore.client()),
+            ];
+            for ((name, rendered_name), scenario) in names.iter().flat_map(|it| SCENARIOS.map(|id| (it, id))) {
+                let before = figure_results(&written, scenario, name);
+                let after = figure_results(&rendered, scenario, rendered_name);
+                for pair in before.into_iter().zip(after).map(<[_; 2]>::from) {
+                    let passes = pair.iter().flatten().any(|it| it.is_pass());
+                    assert!(
+                        !(passes && pair.contains(&Some(Passes::No))),
+                        "seed {seed}, RTO {rto}, RPO {rpo}, {scenario} of {name}: {before:?} to {after:?} for \
+                         {datastore:?}"
+                    );
+                    seen.extend(pair[0].map(Passes::is_pass));
+                }
+            }
+        }
+    }
+    assert_eq!(seen.len(), 2, "the systems must both pass and fail");
+}
+
 #[test]
 fn no_pass_relies_on_what_check_reports_as_an_error() {
     // An archive is shared only if two Clusters have that fault.
-    const FAULTS: [(Fault, &str, &str); 7] = [
+    const FAULTS: [(Fault, &str, &str); 8] = [
         (Fault::SharedArchive, "BK133", "data-corruption"),
         (Fault::SharedArchive, "BK133", "data-corruption"),
         (Fault::ImpossibleHour, "BK132", "data-corruption"),
         (Fault::ImpossibleDate, "BK132", "data-corruption"),
         (Fault::MissingSeconds, "BK132", "data-corruption"),
+        (Fault::FiveFields, "BK132", "data-corruption"),
         (Fault::OtherMethod, "BK130", "data-corruption"),
         (Fault::NoFsync, "PG101", "node-loss"),
     ];
@@ -195,6 +257,19 @@ fn daily_cluster() -> Cluster {
         schedule: Some("0 0 2 * * *"),
         fault: None,
     }
+}
+
+#[test]
+fn five_fields_that_still_take_backups_pass_with_a_warning() {
+    let shell = with_clusters(&[Cluster {
+        schedule: Some("0 2 * * *"),
+        ..daily_cluster()
+    }]);
+    let findings = answer(&shell, "check --files dump.yaml");
+    let mut findings = findings["findings"].as_array().unwrap().iter();
+    assert_eq!(findings.find(|it| it["id"] == "BK132").unwrap()["level"], "warning");
+    let results = assess_file(&shell, "dump.yaml", "--rto 2h --rpo 10m");
+    assert!(result(&results, "data-corruption", &daily_cluster()).is_pass());
 }
 
 #[test]

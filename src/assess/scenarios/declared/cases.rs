@@ -10,7 +10,7 @@ use crate::assess::scenarios::backup::{intact_data, unrestorable};
 use crate::assess::scenarios::case::{Effect, FaultCase};
 use crate::assess::scenarios::decision::time_to_decide;
 use crate::assess::scenarios::hit::Hit;
-use crate::assess::scenarios::restores::restore_effect;
+use crate::assess::scenarios::restores::{emptying_time, restore_effect};
 use crate::assess::scenarios::system::{RegionRecovery, StepWork, StorePart, System, map_effects};
 use crate::assess::survival::LostRegions;
 use crate::assess::survival::declared::{DECLARED, DeclaredRecovery, declared_recovery};
@@ -58,11 +58,14 @@ fn total_loss(need: Requirement) -> Effect {
 
 /// The restore of damaged data after so many of the best backups are gone.
 fn damage_effect(store: &StorePart<'_>, gone: usize) -> Effect {
-    copy_search(store, VolumeFault::Corruption)
-        .ranked_backup(gone)
-        .map_or_else(total_loss, |copy| {
-            restore_effect(time_to_decide(store), copy.work, copy.loss.requiring([copy.need]))
-        })
+    match copy_search(store, VolumeFault::Corruption).ranked_backup(gone) {
+        Ok(copy) => restore_effect(time_to_decide(store), copy.work, copy.loss.requiring([copy.need])),
+        Err(need) if store.is_redis() => Effect {
+            outage: emptying_time(store),
+            ..total_loss(need)
+        },
+        Err(need) => total_loss(need),
+    }
 }
 
 pub(crate) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {

@@ -10,6 +10,8 @@ use crate::assess::scenarios::backup::{intact_data, unrestorable};
 use crate::assess::scenarios::case::Effect;
 use crate::assess::scenarios::decision::restore_or_repair;
 use crate::assess::scenarios::hit::Hit;
+use crate::assess::scenarios::reattachment::pod_deletion;
+use crate::assess::scenarios::redis_persistence::unsaved_writes;
 use crate::assess::scenarios::rescheduling::replication_requirement;
 use crate::assess::scenarios::system::{StorePart, SystemPart};
 use crate::assess::scenarios::worst_case::{is_tolerable, tolerable_return};
@@ -135,10 +137,26 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
         .outage
         .requiring(of_pods.filter(|it| it.resource == Placement && !it.is_unmet()).cloned());
     effect.loss = effect.loss.filter(|_| !store.cache);
+    // A fault that causes no outage has not hit the server.
+    if store.is_redis() && !store.replicates() && !effect.outage.time.is_none() {
+        effect.loss = effect.loss.map(|loss| with_unsaved_writes(store, loss));
+    }
     if store.fsync_off && !matches!(hit, Hit::Primaries(_)) {
         return commits::without_fsync(effect, &store.field_path("fsyncOff"));
     }
     effect
+}
+
+/// A Redis without replicas comes back with what its disk had.
+fn with_unsaved_writes(store: &StorePart<'_>, loss: Derivation) -> Derivation {
+    if let Some(persistence) = &store.persistence {
+        return loss.in_parallel(unsaved_writes(store, persistence));
+    }
+    let at = store.field_path("persistence");
+    loss.requiring(store.unread.iter().map(|text| {
+        let reason = format!("it is unknown how {} saves its writes: {text}", store.name());
+        Volume.unknown(&at, reason, format!("add that object to the sources, or set `{at}`"))
+    }))
 }
 
 /// An unknown spread leaves the verdict open only if it matters: the worst placement may meet the objectives too.
@@ -506,9 +524,7 @@ impl StoreFault<'_> {
     fn replacement_time(&self) -> Derivation {
         let store = self.store;
         let clause = &self.members.clause;
-        let by_people = |what: &str| {
-            let step = store.constant_term(constant::INTERVENTION);
-            let mut step = step.with_description(format!("the on-call engineer {what}, because {clause}"));
+        let by_people = |mut step: Term| {
             // A standby would have taken over, so a remediation may add one.
             if store.members == Some(1) {
                 step = step.with_input(&store.field_path("members"), 1);
@@ -523,10 +539,13 @@ impl StoreFault<'_> {
                 .with_description(format!("a replacement starts, because {clause}"))
         };
         match self.hit.hit {
-            Hit::Nodes(_) | Hit::Zones(_) if is_operated => by_people("deletes the lost pod")
+            Hit::Nodes(_) | Hit::Zones(_) if is_operated => by_people(pod_deletion(store, clause))
                 .then(store.constant_term(constant::VOLUME_DETACH))
                 .then(start),
-            Hit::Zones(_) => by_people("starts a replacement in another zone").then(start),
+            Hit::Zones(_) => {
+                let what = format!("the on-call engineer starts a replacement in another zone, because {clause}");
+                by_people(store.constant_term(constant::INTERVENTION).with_description(what)).then(start)
+            }
             Hit::Primaries(_) | Hit::Nodes(_) => start.into(),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::members::{GroupLoss, StoreHit, helper_losses};
 use crate::assess::constants as constant;
-use crate::assess::derivation::{Derivation, Term, UNSET};
+use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::RecoveryResource::Standby;
 use crate::assess::scenarios::hit::Hit;
 use crate::assess::scenarios::system::StorePart;
@@ -256,21 +256,27 @@ pub(super) fn failover_loss(store: &StorePart<'_>, lost: usize, keeps_majority: 
     if let Some(cluster) = store.rendered_cluster() {
         return cloudnative::asynchronous_loss(&cluster);
     }
-    let usual = store.constant_term(match store.run_by {
-        Some(RunBy::CloudnativePg) => constant::OPERATOR_LAG,
-        Some(RunBy::Sentinel | RunBy::RedisCluster) => constant::REDIS_LAG,
-        Some(_) | None => constant::PROVIDER_LOSS,
-    });
+    let usual = match store.run_by {
+        Some(RunBy::CloudnativePg) => store.constant_term(constant::OPERATOR_LAG),
+        // `lag` holds the limit of a declared Redis, and replaces this step below.
+        Some(RunBy::Sentinel | RunBy::RedisCluster) => redis::replica_lag(store, None),
+        Some(_) | None => store.constant_term(constant::PROVIDER_LOSS),
+    };
+    let is_never_zero = usual.is_never_zero && store.lag.is_none();
     let what = format!("the replicas of {} may lack the latest writes", store.name());
     let replica = store
         .replicates()
         .then(|| Standby.met(&store.field_path("replication"), "a replica is left"));
-    let at = store.field_path("lag");
-    if store.unlimited_lag && store.lag.is_none() {
-        let lag = store.constant_term(constant::REDIS_LAG).with_input(&at, UNSET);
-        return lag.requiring(replica).into();
+    let lag = stated_or(usual.with_description(what), &store.field_path("lag"), store.lag);
+    let lag = Term { is_never_zero, ..lag }.requiring(replica);
+
+    // A stated lag covers the whole loss.
+    if store.uses_patroni() && store.lag.is_none() {
+        let ttl = store.failover.detection.unwrap_or(PATRONI_TTL);
+        let recent = commits::unpublished_writes(ttl, PATRONI_LOOP);
+        return recent
+            .with_input(&store.field_path("failover.detection"), ttl)
+            .then(lag);
     }
-    stated_or(usual.with_description(what), &at, store.lag)
-        .requiring(replica)
-        .into()
+    lag.into()
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::cron_jobs::scheduled_backup;
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
-use crate::assess::constants::REDIS_SNAPSHOT;
+use crate::assess::constants::{REDIS_RESTORE, REDIS_SNAPSHOT};
 use crate::blueprint::cron::Schedule;
 use crate::blueprint::units::Duration;
 use crate::import::draft::Draft;
@@ -60,11 +60,12 @@ fn read_job(objects: &NamespaceObjects<'_>, (service, workload): BackupJob<'_>) 
     backup
 }
 
-/// The time of a snapshot counts, as it does for the blueprint.
+/// A snapshot and its restore take the time that they take for the blueprint, because the scripts are the same.
 fn read_snapshots(objects: &NamespaceObjects<'_>, job: BackupJob<'_>) -> FoundBackup {
     let mut backup = read_job(objects, job);
     let with_run = |age: Duration| Duration::from_millis(age.millis() + REDIS_SNAPSHOT.time.worst.0);
     backup.spec.max_age = backup.spec.max_age.map(with_run);
+    backup.spec.restore_time = Some(Duration::from_millis(REDIS_RESTORE.time.worst.0));
     backup
 }
 

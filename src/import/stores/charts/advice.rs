@@ -12,14 +12,21 @@ const WITH_SENTINELS: &str = "run it with replicas and 3 Sentinels, in different
 const WITH_MAJORITY_WRITES: &str = "run replicated instances in 3 zones, write with `w: majority`, and then set its \
     `replication: sync` in an overlay";
 
+fn has_failover(group: &ServerGroup<'_>) -> bool {
+    group.spec.replicates() && group.spec.failover_mode() == Some(FailoverMode::Automatic)
+}
+
+fn has_enough_pods(group: &ServerGroup<'_>) -> bool {
+    has_failover(group) && group.pods() > 2
+}
+
 /// More pods alone do not help a store that does not fail over. `assess` replaces the advice for a PostgreSQL
 /// that it can migrate, because that advice depends on the objectives and on the overlays.
 fn redundancy_advice(group: &ServerGroup<'_>) -> String {
-    let has_failover = group.spec.replicates() && group.spec.failover_mode() == Some(FailoverMode::Automatic);
     let run_by = group.spec.run_by;
     let usual = match group.writer.engine.family {
-        _ if has_failover && group.pods() > 2 => return "spread its pods and volumes over 3 zones".to_owned(),
-        _ if has_failover => "run 3 pods, one in each zone",
+        _ if has_enough_pods(group) => return "spread its pods and volumes over 3 zones".to_owned(),
+        _ if has_failover(group) => "run 3 pods, one in each zone",
         EngineFamily::Postgres if run_by.is_some() => "turn on its automatic failover, with 3 pods in 3 zones",
         EngineFamily::Postgres if runs_patroni(group.writer) => "run 3 pods, one in each zone",
         EngineFamily::Postgres => "run 3 pods with replication and automatic failover, one in each zone",
@@ -38,9 +45,15 @@ pub(super) fn add_origins(group: &mut ServerGroup<'_>) {
     let redundancy = redundancy_advice(group);
     let at = |field: &str| Origin::new(&writer.workload.kind, &writer.workload.name, field);
 
+    // More replicas of a primary's own workload would be further primaries.
+    let members = if has_enough_pods(group) {
+        pod_field(&writer.workload.kind, "topologySpreadConstraints")
+    } else {
+        "spec.replicas".to_owned()
+    };
     let mut all = vec![
         ("", at("")),
-        ("members", at("spec.replicas").advice(&redundancy)),
+        ("members", at(&members).advice(&redundancy)),
         (
             "backups",
             at("").advice(
@@ -57,7 +70,9 @@ pub(super) fn add_origins(group: &mut ServerGroup<'_>) {
             .unwrap_or_default();
         all.push((
             "volume",
-            origin.advice(format!("mount a PVC at its data directory{path}")),
+            origin.advice(format!(
+                "mount a PVC at its data directory{path}; save its data first, because the pod restarts empty"
+            )),
         ));
     }
     if group.spec.replication == Some(ReplicationMode::None) {

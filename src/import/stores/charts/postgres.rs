@@ -17,6 +17,8 @@ pub(super) fn read_postgres(group: &mut ServerGroup<'_>) {
         group.origins.insert("fsyncOff", fsync.origin.advice("turn `fsync` on"));
     }
     if group.pods() < 2 {
+        // It cannot fail over, but it is restored as any Patroni is.
+        group.spec.run_by = runs_patroni(writer).then_some(RunBy::Patroni);
         return;
     }
     let standbys = if runs_patroni(writer) {

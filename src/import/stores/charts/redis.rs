@@ -3,11 +3,16 @@
 use super::group::ServerGroup;
 use crate::blueprint::declared_stores::{FailoverMode, MemberVolume, ReplicationMode, RunBy};
 use crate::blueprint::doubts::Doubt;
+use crate::blueprint::raw::{AppendFsync, Persistence};
 use crate::blueprint::units::Duration;
 use crate::scan::containers::{ContainerView, ServerSettings};
 
 /// F-RD-15.
 const DEFAULT_MAX_LAG_SECONDS: u32 = 10;
+/// Redis ignores its snapshot if it starts with `appendonly yes` and finds no append-only file.
+const KEEP_LOG: &str = "run `CONFIG SET appendonly yes`, wait until Redis has written that file, and only then set \
+    `appendonly yes` here; in the other order, Redis restarts empty";
+const MAY_LOSE_WRITES: &str = "a crash may lose the writes since its last snapshot, as no `appendonly yes` was found";
 const BITNAMI_SENTINEL: [(&str, &str); 2] = [("DOWN_AFTER_MILLISECONDS", "60000"), ("QUORUM", "2")];
 
 /// `created_replicas` are the replicas of each shard that the labels show, or that a job asks for when it creates the
@@ -17,6 +22,7 @@ pub(super) fn read_redis(group: &mut ServerGroup<'_>, created_replicas: Option<u
     let settings = ServerSettings::new(writer.views());
     read_persistence(group, &settings);
     if group.pods() < 2 {
+        record_saving(group, &settings);
         return;
     }
     if settings.is_enabled("cluster-enabled") || writer.main.image().contains("-cluster:") {
@@ -79,7 +85,9 @@ fn read_persistence(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) 
         );
     }
     if group.spec.volume.is_none() {
-        group.assume("a crash may lose the writes since its last snapshot, as no `appendonly yes` was found");
+        if group.pods() > 1 {
+            group.assume(MAY_LOSE_WRITES);
+        }
     } else if writer.volumes.len() == writer.data_volumes().len() {
         group.spec.cache = true;
         // A blueprint has said what hagen's own Redis is for.
@@ -89,6 +97,68 @@ fn read_persistence(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) 
             .extend(writer.workload.rendered().is_none().then_some(Doubt::Cache));
         group.assume("it is a cache and may start empty, since it saves nothing that outlives a pod");
     }
+}
+
+/// Records how a single server with a volume saves its writes.
+fn record_saving(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) {
+    let writer = group.writer;
+    if group.spec.volume.is_some() {
+        return;
+    }
+    let origin_of = |names: &[&str]| {
+        let found = names.iter().find_map(|name| settings.find(&[name]));
+        found.map_or_else(|| writer.main.origin("args"), |found| found.origin)
+    };
+
+    let mut persistence = Persistence::default();
+    let rules = snapshot_rules(settings);
+    let origin = if writer.appends_to_log().unwrap_or(is_bare_bitnami(&writer.main)) {
+        match settings.find(&["appendfsync"]).as_ref().map(|found| found.word(0)) {
+            Some("always") => persistence.append_fsync = AppendFsync::Always,
+            Some("no") => {
+                group.assume("`appendfsync no` counts as a snapshot every 30 s, after which Linux writes the file");
+                persistence.append_fsync = AppendFsync::Never;
+                persistence.snapshots = vec!["30 1".to_owned()];
+            }
+            Some(_) | None => {}
+        }
+        origin_of(&["appendfsync", "appendonly"]).advice("set `appendfsync always`")
+    } else if !writer.unread_settings().is_empty() {
+        group.spec.unread = writer.unread_settings();
+        return;
+    } else if rules.is_empty() && !writer.is_transparent() {
+        // The image or a script may have settings of its own.
+        return group.assume(MAY_LOSE_WRITES);
+    } else {
+        persistence.append_fsync = AppendFsync::Never;
+        // The default rules of `Persistence` are those of Redis.
+        if !rules.is_empty() {
+            persistence.snapshots = rules;
+        }
+        origin_of(&["save", "appendonly"]).advice(KEEP_LOG)
+    };
+    group.spec.persistence = Some(persistence);
+    group.origins.insert("persistence.appendFsync", origin);
+}
+
+/// The rules of all `save` directives. `save 900 1 60 100` has two.
+fn snapshot_rules(settings: &ServerSettings<'_>) -> Vec<String> {
+    let is_count = |word: &&String| {
+        word.parse::<u32>()
+            .is_ok_and(|count| (1..1_000_000_000).contains(&count))
+    };
+    let mut rules = Vec::new();
+    for found in settings.find_all(&["save"]).iter().rev() {
+        let counts = Vec::from_iter(
+            found
+                .words
+                .iter()
+                .take_while(is_count)
+                .map(|word| word.trim_start_matches(['+', '0'])),
+        );
+        rules.extend(counts.chunks_exact(2).map(|pair| pair.join(" ")));
+    }
+    rules
 }
 
 pub(super) fn cluster_replicas(settings: &ServerSettings<'_>) -> Option<u32> {

@@ -4,9 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::group::ServerGroup;
 use super::server::StoreServer;
+use crate::import::origins::Origin;
 use crate::kubernetes::rendered_pods::RenderedRole;
 use crate::kubernetes::scheduling::SchedulingFields;
 use crate::scan::containers::ServerSettings;
+
+const ADD_BACKUP: (&str, &str) = ("backups", "set a schedule and a destination in `backup`");
+/// The change to the blueprint for each field of the store.
+const REDIS_ADVICE: [(&str, &str); 3] = [
+    ADD_BACKUP,
+    ("lag", "set `minReplicasToWrite: 1` and `replicasPerShard: 2`"),
+    ("persistence.appendFsync", "set `persistence.appendFsync: always`"),
+];
+const PATRONI_ADVICE: [(&str, &str); 2] = [ADD_BACKUP, ("lag", "set `replication: synchronous`")];
 
 /// The servers of each shard, in the order of their names, so that the declared primary comes first. A datastore that
 /// hagen did not render has all its servers in one entry.
@@ -43,11 +53,7 @@ pub(super) fn read_rendered(group: &mut ServerGroup<'_>) {
         RenderedRole::RedisServer => {
             read_use(group);
             group.spec.peers = !group.replicas.is_empty();
-            // Its blueprint has the same result without `minReplicasToWrite`.
-            group.spec.unlimited_lag = group.spec.peers && !group.spec.cache && group.spec.lag.is_none();
-            if let Some(origin) = group.origins.get_mut("lag") {
-                origin.advice = Some("set `minReplicasToWrite: 1` in its blueprint, with two replicas".to_owned());
-            }
+            advise_on_blueprint(group, &REDIS_ADVICE);
             group.spec.shards_apart = group.spec.shard_count() > 1 && are_shards_apart(group);
             if group.spec.shards_apart {
                 group.assume("the primary of each shard is the server that hagen declared");
@@ -57,7 +63,18 @@ pub(super) fn read_rendered(group: &mut ServerGroup<'_>) {
             group.spec.cache = true;
             group.assume("it keeps only Patroni's leader key and settings, which Patroni writes again");
         }
-        RenderedRole::PatroniMember | RenderedRole::RedisJob | RenderedRole::PgbackrestJob | RenderedRole::Helper => {}
+        RenderedRole::PatroniMember => advise_on_blueprint(group, &PATRONI_ADVICE),
+        RenderedRole::RedisJob | RenderedRole::PgbackrestJob | RenderedRole::Helper => {}
+    }
+}
+
+/// The next render would undo an edit of the manifests, so the advice names the blueprint.
+fn advise_on_blueprint(group: &mut ServerGroup<'_>, changes: &[(&'static str, &str)]) {
+    let workload = group.writer.workload;
+    for (field, change) in changes {
+        let whole = || Origin::new(&workload.kind, &workload.name, "");
+        let origin = group.origins.entry(field).or_insert_with(whole);
+        origin.advice = Some(format!("in its blueprint, {change}"));
     }
 }
 
