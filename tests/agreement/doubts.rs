@@ -138,6 +138,8 @@ fn a_single_redis_loses_what_it_has_not_saved() {
         ("--appendonly, 'yes', --appendfsync, 'no'", "10s", false),
         ("--port, '6379'", "5m", false),
         ("--port, '6379'", "2h", true),
+        ("--appendonly, 'yes', --dir, /data/redis", "5m", true),
+        ("--appendonly, 'yes', --dir, /var/redis", "5m", false),
     ] {
         let shell = Shell::empty();
         let image = format!("'redis:7', args: [redis-server, {arguments}]");

@@ -4,7 +4,7 @@ use super::ServerPod;
 use crate::knowledge::engines::{EngineFamily, KnownLayout};
 use crate::knowledge::image::ImageName;
 use crate::kubernetes::tree::ObjectTree;
-use crate::scan::containers::is_within;
+use crate::scan::containers::{ServerSettings, command_line, is_within};
 use crate::scan::shell::expansion::basename;
 
 pub(crate) struct DataPlace<'a> {
@@ -117,13 +117,31 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         }
     }
 
+    /// The absolute `dir` of a Redis that is started directly, so that no script can change the setting.
+    fn redis_directory(&self) -> Option<String> {
+        let main = &self.main;
+        let first_word = *command_line(main.container).first()?;
+        let is_direct = self.engine.is_started_by(basename(first_word)) || first_word.starts_with("--");
+        // Redis reads a configuration file only if its command line names it.
+        let is_configured = main.mentions("--dir") || main.files.iter().any(|file| main.mentions(file.name));
+        if self.engine.family != EngineFamily::Redis || self.is_sentinel || !is_direct || !is_configured {
+            return None;
+        }
+
+        let setting = ServerSettings::new(std::iter::once(main)).find(&["dir"])?;
+        let directory = setting.word(0);
+        directory.starts_with('/').then(|| directory.to_owned())
+    }
+
     pub(crate) fn data_place(&self) -> DataPlace<'a> {
         let main = &self.main;
+        let configured = self.redis_directory();
         let layout = self.image_layout();
         let default = layout.filter(|_| !self.may_move_by_variable());
         let version = major_version(ImageName::parse(main.image()).tag);
-        let stated = self
-            .variable(&["DATA_DIR"])
+        let stated = configured
+            .as_deref()
+            .or(self.variable(&["DATA_DIR"]))
             .or(main.variable("PGDATA"))
             .filter(|path| !path.contains('$'));
         let directory = stated.map(str::to_owned).or(default.map(|layout| {
