@@ -109,6 +109,11 @@ pub(crate) struct DeclaredStore {
     /// Whether the datastore is unavailable even without a failure, for example because it is hibernated.
     #[serde(default, skip_serializing_if = "is_default")]
     pub stopped: bool,
+    /// The reason why its server or its operator refuses its settings. While it is set, no recovery passes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = prose::PROSE), extend("examples" = ["Redis rejects the value of `maxmemory`"]))]
+    #[serde(deserialize_with = "prose::joined")]
+    pub refused: Option<String>,
     /// Whether a restarted instance is unavailable until the key holders unseal it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub sealed: bool,

@@ -6,7 +6,9 @@ use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::raw::PostgresBackup;
 use crate::blueprint::units::Duration;
 use crate::document::Path;
-pub(crate) use crate::knowledge::quantities::{Unlimited, postgres_size as size, postgres_time as time};
+pub(crate) use crate::knowledge::quantities::{
+    Unlimited, postgres_bool as parse_bool, postgres_size as size, postgres_time as time,
+};
 use crate::path;
 
 pub(crate) fn parameter_value<'a>(cluster: &'a Postgres, name: &str) -> Option<&'a str> {
@@ -46,15 +48,6 @@ pub(crate) fn archive_timeout(cluster: &Postgres, backup: &PostgresBackup) -> (P
             path!["postgres", cluster.name, "backup", "archiveTimeout"],
             backup.archive_timeout,
         ),
-    }
-}
-
-/// A truth value in any of the forms that PostgreSQL takes; `None` for anything else.
-pub(crate) fn parse_bool(text: &str) -> Option<bool> {
-    match text.to_ascii_lowercase().as_str() {
-        "on" | "true" | "yes" | "1" | "t" | "y" => Some(true),
-        "off" | "of" | "false" | "no" | "0" | "f" | "n" => Some(false),
-        _ => None,
     }
 }
 

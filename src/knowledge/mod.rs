@@ -3,6 +3,7 @@
 pub(crate) mod address_range;
 pub(crate) mod backup_timing;
 pub(crate) mod catalog;
+pub(crate) mod cloudnative_parameters;
 pub(crate) mod code;
 pub mod credential;
 pub mod cron;

@@ -81,6 +81,15 @@ fn split_unit(text: &str) -> (&str, &str) {
     text.split_at(text.bytes().take_while(u8::is_ascii_alphabetic).count())
 }
 
+/// A truth value in any of the forms that PostgreSQL takes; `None` for anything else.
+pub(crate) fn postgres_bool(text: &str) -> Option<bool> {
+    match text.to_ascii_lowercase().as_str() {
+        "on" | "true" | "yes" | "1" | "t" | "y" => Some(true),
+        "off" | "of" | "false" | "no" | "0" | "f" | "n" => Some(false),
+        _ => None,
+    }
+}
+
 /// Parses a Redis size into bytes: `1gb` is 1024³, and `1g` is 1000³.
 pub(crate) fn redis_size(text: &str) -> Option<u64> {
     let (count, unit) = split_integer(text)?;

@@ -39,6 +39,7 @@ pub(crate) mod prometheus;
 pub(crate) mod promql;
 mod quoting;
 mod recognise;
+pub(crate) mod redis_values;
 pub(crate) mod replica_ranges;
 pub(crate) mod route53;
 pub(crate) mod scalers;

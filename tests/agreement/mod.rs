@@ -6,6 +6,7 @@ mod evidence;
 mod own_output;
 mod placements;
 mod properties;
+mod refusals;
 mod traps;
 mod workloads;
 

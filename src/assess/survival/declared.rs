@@ -81,6 +81,18 @@ pub(crate) fn declared_recovery(lost: LostRegions<'_>, name: &str, store: &Decla
     }
 }
 
+/// The doubt about every recovery of a store whose settings are refused. It may run with earlier settings, or not at
+/// all. `at` is the field that describes the store.
+pub(crate) fn refused_settings(name: &str, at: &Path, store: &DeclaredStore) -> Option<Requirement> {
+    let reason = store.refused.as_ref()?;
+    let at = at.key("refused");
+    Some(Standby.unknown(
+        &at,
+        format!("{name} cannot run as it is written, because {reason}"),
+        format!("correct that setting, and remove `{at}`"),
+    ))
+}
+
 /// A store whose members have lost their data.
 pub(crate) struct CopySearch<'a> {
     pub blueprint: &'a Blueprint,
@@ -209,6 +221,9 @@ impl CopySearch<'_> {
                 format!("it is unknown whether `{name}` saves the data of {}", self.name)
             };
             need = Backup.unknown(&at.key("maxAge"), reason, format!("set `{at}.maxAge`"));
+        }
+        if need.status != RequirementStatus::Lost {
+            need = refused_settings(self.name, &self.at, self.store).unwrap_or(need);
         }
         StoreCopy {
             name: name.to_owned(),

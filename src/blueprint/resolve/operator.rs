@@ -8,6 +8,7 @@ use crate::blueprint::units::Bytes;
 use crate::blueprint::{Postgres, parameters, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
+use crate::knowledge::cloudnative_parameters::RESERVED;
 use crate::knowledge::date;
 use crate::knowledge::image::ImageName;
 use crate::knowledge::quantities;
@@ -15,18 +16,6 @@ use crate::kubernetes::cloudnative_defaults::spec_defaults;
 use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 
-/// The parameters that only the operator sets.
-pub(crate) const RESERVED: &str = "allow_system_table_mods archive_cleanup_command archive_command archive_mode \
-    bonjour bonjour_name cluster_name config_file data_directory data_sync_retry event_source external_pid_file \
-    hba_file hot_standby ident_file jit_provider listen_addresses log_destination log_directory log_file_mode \
-    log_filename log_rotation_age log_rotation_size log_truncate_on_rotation logging_collector port primary_conninfo \
-    primary_slot_name promote_trigger_file recovery_end_command recovery_min_apply_delay recovery_target \
-    recovery_target_action recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time \
-    recovery_target_timeline recovery_target_xid restart_after_crash restore_command ssl ssl_ca_file ssl_cert_file \
-    ssl_crl_file ssl_dh_params_file ssl_key_file ssl_passphrase_command ssl_passphrase_command_supports_reload \
-    ssl_prefer_server_ciphers stats_temp_directory synchronized_standby_slots synchronous_standby_names \
-    syslog_facility syslog_ident syslog_sequence_numbers syslog_split_messages temp_tablespaces \
-    unix_socket_directories unix_socket_group unix_socket_permissions";
 /// The parameters whose value the operator reads as a boolean.
 const BOOLEANS: [&str; 3] = ["hot_standby_feedback", "sync_replication_slots", "wal_log_hints"];
 /// Suffixes that the operator and hagen add to a cluster's name, besides member numbers.

@@ -14,7 +14,9 @@ mod operated;
 mod operated_backups;
 mod operated_helpers;
 mod operated_placement;
+mod operated_settings;
 pub(super) mod pod_groups;
+mod redis_settings;
 pub(super) mod unseen;
 mod vendors;
 

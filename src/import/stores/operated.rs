@@ -11,6 +11,7 @@ use super::operated_helpers::HelperSources;
 use super::operated_placement::{
     confine_to_nodes, doubt_shared_constraint, drop_pending_members, list_counted_pods, member_labels,
 };
+use super::operated_settings::read_settings;
 use super::pod_groups::{LabelledItems, is_primary};
 use super::vendors::vendor_field;
 use crate::blueprint::declared_stores::{MemberVolume, SpreadRule};
@@ -76,6 +77,7 @@ pub(super) fn import_operated(
         }
         set_volume(&mut own, objects, &[storage_class(store, object)], &members);
         set_failover(&mut own);
+        read_settings(&mut own);
         helpers.add_helpers(&mut own);
         add_backups(&mut own, objects, draft, faults, backed_up.contains(name));
         if store.is_standby {

@@ -174,7 +174,7 @@ fn find_retention_below_interval_in_stores(view: &View<'_>, findings: &mut Vec<D
 fn check_ttl(velero: &VeleroSchedule<'_>) -> Option<Diagnostic> {
     let ttl = velero.ttl?;
     let schedule = velero.schedule?;
-    if let Some(days) = ttl.value.strip_suffix('d').and_then(|days| days.parse::<u16>().ok()) {
+    if let Some(days) = velero.ttl_in_days() {
         return Some(
             RULE.finding(ttl.place(), "Velero cannot read a `ttl` in days")
                 .because("the largest unit of its durations is the hour")

@@ -23,15 +23,12 @@
 //! # Source
 //! F-CN-123, F-CN-124: CloudNativePG, internal/webhook/v1/cluster_webhook.go.
 
-use crate::blueprint::postgres_settings::{parse_bool, size};
-use crate::blueprint::resolve::operator::RESERVED;
-use crate::blueprint::units::Bytes;
-use crate::document::{Node, Span};
+use crate::blueprint::postgres_settings::parse_bool;
 use crate::rules::prelude::*;
 use crate::rules::stores::{check_stores, unresolved_finding};
-use crate::scan::objects::{int_at, list_at, node_at, text_at};
-use crate::scan::stores::model::{DataStore, StoreDuty, StoreReplication, StoreRunner};
+use crate::scan::stores::model::{DataStore, StoreRunner};
 use crate::scan::stores::references::unresolved_for_poolers;
+use crate::scan::stores::refusals::{Refusal, find_refusals};
 
 pub(crate) static RULE: Rule = Rule {
     id: "PG132",
@@ -43,18 +40,6 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Files(find_refused_settings),
 };
 
-/// The reserved parameters that the operator itself writes into the object, and so accepts.
-const DEFAULTED: [(&str, &str); 8] = [
-    ("archive_mode", "on"),
-    ("log_destination", "csvlog"),
-    ("log_directory", "/controller/log"),
-    ("log_filename", "postgres"),
-    ("log_rotation_age", "0"),
-    ("log_rotation_size", "0"),
-    ("log_truncate_on_rotation", "false"),
-    ("logging_collector", "on"),
-];
-
 fn find_refused_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let keys = [
         "instances",
@@ -64,12 +49,12 @@ fn find_refused_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         "backup",
         "plugins",
     ];
-    check_stores(view, &keys, findings, |store| match (store.runner, store.object) {
-        (StoreRunner::CloudNativePg, Some(object)) => {
-            [check_parameters(store), check_fields(store, object.node)].concat()
+    check_stores(view, &keys, findings, |store| {
+        if store.runner == StoreRunner::Crunchy {
+            check_overridden(store)
+        } else {
+            find_refusals(store).into_iter().map(refusal_finding).collect()
         }
-        (StoreRunner::Crunchy, _) => check_overridden(store),
-        _ => Vec::new(),
     });
     let effect = "the operator starts no pooler, so its clients reach no database";
     findings.extend(
@@ -79,98 +64,10 @@ fn find_refused_settings(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     );
 }
 
-fn refusal(span: Span, what: &str, fix: &str) -> Diagnostic {
-    RULE.finding(Place::Span(span), format!("CloudNativePG refuses {what}"))
+fn refusal_finding(refusal: Refusal) -> Diagnostic {
+    RULE.finding(Place::Span(refusal.span), refusal.reason)
         .because("its webhook rejects the Cluster, so none of its changes is applied (F-CN-124)")
-        .fix(fix)
-}
-
-fn check_parameters(store: &DataStore<'_>) -> Vec<Diagnostic> {
-    let reserved = RESERVED.split(' ').filter_map(|name| store.parameter(name));
-    let mut findings: Vec<Diagnostic> = reserved
-        .filter(|it| !DEFAULTED.contains(&(it.field, it.value)))
-        .filter(|it| !(store.is_standby && (it.field, it.value) == ("archive_mode", "always")))
-        .map(|it| {
-            refusal(
-                it.span,
-                &format!("the parameter `{}`", it.field),
-                "remove it: the operator sets it",
-            )
-        })
-        .collect();
-    let Some(members) = store.members else { return findings };
-    let hints = store
-        .parameter("wal_log_hints")
-        .filter(|it| members.value > 1 && parse_bool(it.value) == Some(false));
-    findings.extend(hints.map(|it| refusal(it.span, "`wal_log_hints: off` with standbys", "remove it")));
-    let needs_wal = members.value > 1 || store.switch(StoreDuty::Archiving).is_none();
-    let level = store
-        .parameter("wal_level")
-        .filter(|level| level.value == "minimal" && needs_wal);
-    findings.extend(level.map(|it| refusal(it.span, "`wal_level: minimal` with standbys or an archive", "remove it")));
-    // PG008 reports strict replication.
-    if let Some(mode) = store.replication
-        && matches!(mode.value, StoreReplication::Synchronous { standbys, strict: false } if standbys >= members.value)
-    {
-        findings.push(refusal(
-            mode.span,
-            "more synchronous standbys than the cluster can provide",
-            "lower it, or add instances",
-        ));
-    }
-    findings
-}
-
-fn check_fields(store: &DataStore<'_>, cluster: &Node) -> Vec<Diagnostic> {
-    let mut findings = Vec::new();
-    let Some(spec) = cluster.get("spec").filter(|_| !store.is_partial) else {
-        return findings;
-    };
-    let request = text_at(spec, &["resources", "requests", "memory"]).and_then(|text| text.parse::<Bytes>().ok());
-    if let Some((buffers, request)) = store.parameter("shared_buffers").zip(request)
-        && size(buffers.value, 8 << 10)
-            .and_then(Result::ok)
-            .is_some_and(|bytes| bytes > request.get())
-    {
-        findings.push(refusal(
-            buffers.span,
-            "`shared_buffers` above the memory request",
-            "lower it, or request more",
-        ));
-    }
-    if let Some(least) = spec.get("minSyncReplicas")
-        && int_at(least, &[]) > int_at(spec, &["maxSyncReplicas"]).or(Some(0))
-    {
-        findings.push(refusal(
-            least.span,
-            "`minSyncReplicas` above `maxSyncReplicas`",
-            "raise `maxSyncReplicas`",
-        ));
-    }
-    let plugins = list_at(spec, &["plugins"]).filter(|plugin| text_at(plugin, &["enabled"]) != Some("false"));
-    let archivers = plugins
-        .filter_map(|it| it.get("isWALArchiver"))
-        .filter(|it| text_at(it, &[]) == Some("true"));
-    let second = node_at(spec, &["backup", "barmanObjectStore"])
-        .into_iter()
-        .chain(archivers)
-        .nth(1);
-    findings.extend(second.map(|it| refusal(it.span, "a second WAL archiver", "keep one archiver")));
-    let users: [&[&str]; 3] = [
-        &["replica"],
-        &["bootstrap", "recovery"],
-        &["bootstrap", "pg_basebackup"],
-    ];
-    for source in users.iter().filter_map(|path| node_at(spec, path)?.get("source")) {
-        if !list_at(spec, &["externalClusters"]).any(|other| text_at(other, &["name"]) == text_at(source, &[])) {
-            findings.push(refusal(
-                source.span,
-                "a `source` that is not defined",
-                "add it to `externalClusters`",
-            ));
-        }
-    }
-    findings
+        .fix(refusal.fix)
 }
 
 fn check_overridden(store: &DataStore<'_>) -> Vec<Diagnostic> {

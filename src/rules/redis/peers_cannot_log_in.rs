@@ -24,10 +24,11 @@
 use std::collections::BTreeSet;
 
 use super::config_files::{find_directive, is_on};
-use super::servers::{SentinelMonitor, followed_primary, is_literal, is_set_at_start, watched_groups};
+use super::servers::{SentinelMonitor, followed_primary, is_set_at_start, watched_groups};
 use crate::document::Node;
 use crate::rules::prelude::*;
 use crate::rules::stores::doubted;
+use crate::scan::redis_values::is_literal;
 
 pub(crate) static RULE: Rule = Rule {
     id: "RD131",

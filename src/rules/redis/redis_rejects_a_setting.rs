@@ -25,14 +25,14 @@
 use std::collections::BTreeSet;
 
 use super::config_files::{directive_value, find_directive};
-use super::servers::{is_literal, redis_settings, sentinel_lines, sentinel_monitors};
+use super::servers::{redis_settings, sentinel_lines, sentinel_monitors};
 use crate::document::node::Entry;
 use crate::document::{Node, Span};
 use crate::knowledge::image::image_program;
-use crate::knowledge::quantities::redis_size;
 use crate::rules::prelude::*;
 use crate::rules::stores::doubted;
 use crate::scan::objects::{Object, all_objects, command_option, command_words, list_at, text_at};
+use crate::scan::redis_values::{expected_value, is_literal};
 
 pub(crate) static RULE: Rule = Rule {
     id: "RD130",
@@ -45,28 +45,6 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 const DIRECTIVES: &str = include_str!("directives.txt");
-const SIZES: [&str; 4] = [
-    "maxmemory",
-    "repl-backlog-size",
-    "auto-aof-rewrite-min-size",
-    "proto-max-bulk-len",
-];
-const NUMBERS: &str = "cluster-node-timeout down-after-milliseconds failover-timeout maxclients min-replicas-max-lag \
-    min-replicas-to-write parallel-syncs repl-backlog-ttl repl-timeout replica-priority tcp-keepalive timeout";
-const SWITCHES: &str = "appendonly cluster-enabled cluster-require-full-coverage no-appendfsync-on-rewrite \
-    protected-mode repl-diskless-sync replica-read-only replica-serve-stale-data stop-writes-on-bgsave-error";
-const POLICIES: [&str; 10] = [
-    "noeviction",
-    "allkeys-lru",
-    "allkeys-lfu",
-    "allkeys-lrm",
-    "allkeys-random",
-    "volatile-lru",
-    "volatile-lfu",
-    "volatile-lrm",
-    "volatile-random",
-    "volatile-ttl",
-];
 const OF_A_PRIMARY: [&str; 5] = [
     "auth-pass",
     "auth-user",
@@ -166,30 +144,12 @@ fn server_arguments(container: &Node) -> Vec<(&Node, &str)> {
 }
 
 fn check_value(name: &str, text: &str, span: Span) -> Option<Diagnostic> {
-    // RD002 reports a comment.
-    let value = text.split_whitespace().next().filter(|word| !word.starts_with('#'))?;
-    let value = value.trim_matches(['"', '\'']).to_ascii_lowercase();
-    let is_in = |names: &str| names.split(' ').any(|own| own == name);
-    let (is_valid, expected) = match name {
-        _ if SIZES.contains(&name) => (redis_size(&value).is_some(), "a whole number with `kb`, `mb` or `gb`"),
-        _ if is_in(NUMBERS) => (value.parse::<u64>().is_ok(), "a whole number without a unit"),
-        _ if is_in(SWITCHES) => (matches!(&*value, "yes" | "no"), "`yes` or `no`"),
-        "appendfsync" => (
-            matches!(&*value, "always" | "everysec" | "no"),
-            "`always`, `everysec` or `no`",
-        ),
-        "maxmemory-policy" => (
-            POLICIES.contains(&&*value),
-            "a policy such as `noeviction` or `allkeys-lru`",
-        ),
-        "save" => (text.parse::<u64>().is_err(), "pairs of seconds and changes"),
-        _ => return None,
-    };
-    (!is_valid && is_literal(text)).then(|| {
-        RULE.finding(Place::Span(span), format!("Redis rejects the value of `{name}`"))
-            .because("it neither starts with an invalid value nor accepts one while it runs")
-            .fix(format!("use {expected}"))
-    })
+    let expected = expected_value(name, text)?;
+    let finding = RULE
+        .finding(Place::Span(span), format!("Redis rejects the value of `{name}`"))
+        .because("it neither starts with an invalid value nor accepts one while it runs")
+        .fix(format!("use {expected}"));
+    Some(finding)
 }
 
 fn check_name(entry: &Entry, known: &BTreeSet<&str>) -> Option<Diagnostic> {

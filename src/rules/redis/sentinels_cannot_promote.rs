@@ -26,11 +26,12 @@ use std::collections::BTreeMap;
 
 use super::config_files::{directive_value, first_argument};
 use super::servers::{
-    WatchedGroup, followed_primary, is_literal, is_loopback, listening_port, local_bind, own_hosts, watched_groups,
+    WatchedGroup, followed_primary, is_loopback, listening_port, local_bind, own_hosts, watched_groups,
 };
 use crate::document::Node;
 use crate::rules::prelude::*;
 use crate::rules::stores::{check_stores, doubted, unresolved_finding};
+use crate::scan::redis_values::is_literal;
 use crate::scan::stores::references::unresolved_for_sentinels;
 
 pub(crate) static RULE: Rule = Rule {

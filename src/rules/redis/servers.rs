@@ -8,7 +8,7 @@ use crate::document::node::Entry;
 use crate::rules::prelude::*;
 use crate::scan::mounts::mounting_containers;
 use crate::scan::objects::command_words;
-use crate::scan::placeholders::{has_template_marker, is_placeholder, is_variable_name};
+use crate::scan::redis_values::is_literal;
 use crate::scan::stores::model::DataStore;
 
 /// The settings of a Redis, from its redis.conf or from the object of its operator.
@@ -48,15 +48,6 @@ pub(super) fn redis_settings<'v>(view: &'v View<'_>) -> Vec<RedisSettings<'v>> {
 pub(super) fn is_set_at_start(view: &View<'_>, file: &Node, directive: &str) -> bool {
     let sets = |container| command_words(container).any(|(_, word)| word.trim_start_matches('-') == directive);
     find_directive(file, "include").is_some() || mounting_containers(view, file).iter().any(|it| sets(it.container))
-}
-
-/// Whether Redis gets a value as it is written.
-pub(super) fn is_literal(text: &str) -> bool {
-    !has_template_marker(text)
-        && !text.contains(['{', '<'])
-        && !text
-            .split_whitespace()
-            .any(|word| is_placeholder(word) || is_variable_name(word))
 }
 
 pub(super) fn is_loopback(address: &str) -> bool {

@@ -11,6 +11,7 @@ mod postgres;
 pub(crate) mod providers;
 mod redis;
 pub(crate) mod references;
+pub(crate) mod refusals;
 mod resources;
 pub(crate) mod servers;
 pub(crate) mod shared_archives;

@@ -122,6 +122,11 @@ pub(crate) fn velero_schedules(files: &FileSet) -> Vec<VeleroSchedule<'_>> {
 }
 
 impl<'a> VeleroSchedule<'a> {
+    /// The days of a `ttl` such as `14d`, which Velero cannot read.
+    pub(crate) fn ttl_in_days(&self) -> Option<u16> {
+        self.ttl?.value.strip_suffix('d')?.parse().ok()
+    }
+
     pub(crate) fn included_namespaces(&self) -> Vec<Stated<&'a str>> {
         names(self.object.node, "spec.template.includedNamespaces")
     }

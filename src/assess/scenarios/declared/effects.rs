@@ -16,7 +16,7 @@ use crate::assess::scenarios::rescheduling::replication_requirement;
 use crate::assess::scenarios::system::{StorePart, SystemPart};
 use crate::assess::scenarios::worst_case::{is_tolerable, tolerable_return};
 use crate::assess::scenarios::{commits, managed, restores, service};
-use crate::assess::survival::declared::{CopySearch, DECLARED};
+use crate::assess::survival::declared::{CopySearch, DECLARED, refused_settings};
 use crate::assess::survival::volumes::{VolumeFault, volume_requirement};
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::Service;
@@ -132,6 +132,9 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
     effect.outage = effect
         .outage
         .requiring(store.assumptions.iter().map(|text| Standby.assumed(&at, text)));
+    let refusal = refused_settings(name, &store.at, store);
+    effect.outage = effect.outage.requiring(refusal.clone());
+    effect.loss = effect.loss.map(|loss| loss.requiring(refusal));
     let of_pods = pods.iter().flat_map(|plain| plain.outage.requirements());
     effect.outage = effect
         .outage

@@ -29,6 +29,9 @@ pub(super) fn convert_cluster(
     let name = store.object.as_deref().unwrap_or_default();
     let cluster = objects.find("Cluster", name);
     check_state(cluster)?;
+    if let Some(reason) = &store.spec.refused {
+        return Err(Misfit(reason.clone()));
+    }
     if store.shares_archive {
         let reason = "another Cluster writes to the same archive; give each its own `serverName`, and import again";
         return Err(Misfit(reason.to_owned()));

@@ -204,6 +204,10 @@ impl ScheduleReader<'_> {
         if schedule.paused.is_some() {
             backup.reject("its Schedule is paused", "spec.paused", "set it to false");
         }
+        if let Some(days) = schedule.ttl_in_days() {
+            let advice = format!("set it to `{}h`", u32::from(days) * 24);
+            backup.reject("Velero cannot read a `ttl` in days", "spec.template.ttl", &advice);
+        }
         if schedule.read_only.is_some() || location(&["status", "phase"]) == Some("Unavailable") {
             let advice = "name a location that is available and not ReadOnly";
             backup.reject(

@@ -5,10 +5,9 @@ use crate::blueprint::declared_stores::{FailoverMode, MemberVolume, ReplicationM
 use crate::blueprint::doubts::Doubt;
 use crate::blueprint::raw::{AppendFsync, Persistence};
 use crate::blueprint::units::Duration;
+use crate::import::stores::redis_settings::{LIMIT_LAG, MAX_LAG, MIN_REPLICAS, RejectedDirective, apply_write_limit};
 use crate::scan::containers::{ContainerView, ServerSettings};
 
-/// F-RD-15.
-const DEFAULT_MAX_LAG_SECONDS: u32 = 10;
 /// Redis ignores its snapshot if it starts with `appendonly yes` and finds no append-only file.
 const KEEP_LOG: &str = "run `CONFIG SET appendonly yes`, wait until Redis has written that file, and only then set \
     `appendonly yes` here; in the other order, Redis restarts empty";
@@ -21,6 +20,7 @@ pub(super) fn read_redis(group: &mut ServerGroup<'_>, created_replicas: Option<u
     let writer = group.writer;
     let settings = ServerSettings::new(writer.views());
     read_persistence(group, &settings);
+    read_rejected_directive(group);
     if group.pods() < 2 {
         record_saving(group, &settings);
         return;
@@ -30,33 +30,35 @@ pub(super) fn read_redis(group: &mut ServerGroup<'_>, created_replicas: Option<u
     } else if group.spec.replication != Some(ReplicationMode::None) {
         read_sentinels(group);
     }
-    let needed = settings
-        .find(&["min-replicas-to-write", "min-slaves-to-write"])
-        .and_then(|found| found.number(0));
+    read_write_limit(group, &settings);
+}
+
+fn read_write_limit(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) {
+    let min_replicas = settings.find(&MIN_REPLICAS);
+    let max_lag = settings.find(&MAX_LAG);
+    apply_write_limit(
+        &mut group.spec,
+        min_replicas.as_ref().map(|found| found.word(0)),
+        max_lag.as_ref().map(|found| found.word(0)),
+    );
     if group.spec.replicates() {
-        read_lag(group, &settings, needed.is_some_and(|needed| needed > 0));
-    }
-    let replicas = group.spec.members.unwrap_or(1) - 1;
-    if let Some(needed) = needed.filter(|needed| *needed > replicas / 2) {
-        group.spec.unread.push(format!(
-            "min-replicas-to-write stops writes unless {needed} of {replicas} replicas run"
-        ));
+        let found = max_lag.or_else(|| settings.find(&["appendonly"]));
+        let origin = found.map_or_else(|| group.writer.main.origin("args"), |found| found.origin);
+        group.origins.insert("lag", origin.advice(LIMIT_LAG));
     }
 }
 
-/// Only a primary that refuses writes without a current replica limits the lag (X-RD-4). A limit of 0 turns that off.
-fn read_lag(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>, needs_replica: bool) {
-    let found = settings.find(&["min-replicas-max-lag", "min-slaves-max-lag"]);
-    let seconds = found
-        .as_ref()
-        .map_or(Some(DEFAULT_MAX_LAG_SECONDS), |found| found.number(0));
-    group.spec.lag = seconds
-        .filter(|lag| needs_replica && *lag > 0)
-        .map(|lag| Duration::from_secs(lag.into()));
-    let found = found.or_else(|| settings.find(&["appendonly"]));
-    let origin = found.map_or_else(|| group.writer.main.origin("args"), |found| found.origin);
-    let advice = "run 2 or more replicas with `min-replicas-to-write 1` and a low `min-replicas-max-lag`";
-    group.origins.insert("lag", origin.advice(advice));
+/// A running server does not read its settings again, so an invalid value shows only when a lost pod is replaced.
+fn read_rejected_directive(group: &mut ServerGroup<'_>) {
+    for directive in group.writer.redis_directives() {
+        if let Some(rejected) = RejectedDirective::find(directive.name, &directive.value) {
+            group.spec.refused = Some(rejected.reason);
+            group
+                .origins
+                .insert("refused", directive.origin.advice(rejected.advice));
+            return;
+        }
+    }
 }
 
 /// Without a chart, the start script of Bitnami's images writes defaults of its own.

@@ -4,7 +4,8 @@ use super::ServerPod;
 use crate::knowledge::engines::{EngineFamily, KnownLayout};
 use crate::knowledge::image::ImageName;
 use crate::kubernetes::tree::ObjectTree;
-use crate::scan::containers::{ServerSettings, command_line, is_within};
+use crate::scan::containers::is_within;
+use crate::scan::redis_values::is_literal;
 use crate::scan::shell::expansion::basename;
 
 pub(crate) struct DataPlace<'a> {
@@ -117,20 +118,12 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         }
     }
 
-    /// The absolute `dir` of a Redis that is started directly, so that no script can change the setting.
+    /// The `dir` of a Redis, if it is known and absolute.
     fn redis_directory(&self) -> Option<String> {
-        let main = &self.main;
-        let first_word = *command_line(main.container).first()?;
-        let is_direct = self.engine.is_started_by(basename(first_word)) || first_word.starts_with("--");
-        // Redis reads a configuration file only if its command line names it.
-        let is_configured = main.mentions("--dir") || main.files.iter().any(|file| main.mentions(file.name));
-        if self.engine.family != EngineFamily::Redis || self.is_sentinel || !is_direct || !is_configured {
-            return None;
-        }
-
-        let setting = ServerSettings::new(std::iter::once(main)).find(&["dir"])?;
-        let directory = setting.word(0);
-        directory.starts_with('/').then(|| directory.to_owned())
+        let mut directives = self.redis_directives().into_iter();
+        let directive = directives.rfind(|directive| directive.name.eq_ignore_ascii_case("dir"))?;
+        let directory = directive.value.trim_matches(['"', '\'']);
+        (directory.starts_with('/') && is_literal(directory)).then(|| directory.to_owned())
     }
 
     pub(crate) fn data_place(&self) -> DataPlace<'a> {

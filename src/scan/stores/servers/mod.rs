@@ -1,6 +1,7 @@
 //! Finds the container of a workload that runs a store, and tells it from clients with the same image.
 
 pub(crate) mod layout;
+mod redis_directives;
 
 use crate::knowledge::catalog::catalog;
 use crate::knowledge::engines::{EngineFamily, KnownEngine, ROLE_VARIABLES, is_dataless_role, lists_word};
