@@ -30,9 +30,10 @@ def quiet_day(me):
     results = json.loads(me.type("hagen recover ready dr --format json 2>/dev/null"))["results"]
     topics = {result["topic"] for result in results if result["state"] == "ok"}
     expect(topics >= {"standby", "witness", "archive", "tree", "room", "tools"}, "hagen finds the system ready to fail over", results)
-    # The lab has neither metrics-server nor a GatewayClass, and hagen rightly warns about both.
-    warned = {result["topic"] for result in results if result["warning"]}
-    expect(warned <= {"operator", "object"}, "it warns about no version", results)
+    # The lab has no GatewayClass and no Deployment of these controllers, and hagen rightly warns about that.
+    absent = ["GatewayClass istio", "metrics-server", "CloudNativePG", "Barman Cloud plugin", "Prometheus Operator"]
+    warned = {result["subject"] for result in results if result["warning"]}
+    expect(warned <= {f"{name} in west" for name in absent}, "it warns about no version", results)
 
 
 def fail_over(me):
