@@ -167,7 +167,7 @@ fn pvc_backup_source(
     })
 }
 
-/// A copy of the files of a Redis without an append-only file holds only its last snapshot.
+/// Without an append-only file, the backup of a Redis volume contains only the last snapshot.
 fn snapshot_lag(pods: &SystemPart<'_, Service>) -> Derivation {
     let Some(store) = pods.system.store_written_by(pods) else {
         return Derivation::default();

@@ -36,7 +36,7 @@ pub(super) fn list_counted_pods(stores: &[&DataStore<'_>], draft: &Draft<'_>) ->
 
 /// A constraint that counts other pods too evens out only the sum, so all instances may run in one zone.
 ///
-/// `counted` holds the names of those pods. `own_entry` is the position of this datastore among them.
+/// `counted` contains the names of those pods. `own_entry` is the position of this datastore among them.
 pub(super) fn doubt_shared_constraint(
     own: &mut StoreConversion<'_>,
     counted: &LabelledItems<'_, (usize, &str)>,

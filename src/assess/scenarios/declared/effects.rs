@@ -140,7 +140,7 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
         .outage
         .requiring(of_pods.filter(|it| it.resource == Placement && !it.is_unmet()).cloned());
     effect.loss = effect.loss.filter(|_| !store.cache);
-    // A fault that causes no outage has not hit the server.
+    // If a fault causes no outage, the server did not restart, so it lost no writes.
     if store.is_redis() && !store.replicates() && !effect.outage.time.is_none() {
         effect.loss = effect.loss.map(|loss| with_unsaved_writes(store, loss));
     }

@@ -258,7 +258,7 @@ pub(super) fn failover_loss(store: &StorePart<'_>, lost: usize, keeps_majority: 
     }
     let usual = match store.run_by {
         Some(RunBy::CloudnativePg) => store.constant_term(constant::OPERATOR_LAG),
-        // `lag` holds the limit of a declared Redis, and replaces this step below.
+        // The limit of a declared Redis is in `lag`, which replaces this step below.
         Some(RunBy::Sentinel | RunBy::RedisCluster) => redis::replica_lag(store, None),
         Some(_) | None => store.constant_term(constant::PROVIDER_LOSS),
     };

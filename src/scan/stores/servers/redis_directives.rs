@@ -44,7 +44,7 @@ impl<T: ObjectTree> ServerPod<'_, T> {
             }));
         }
 
-        // One argument may hold an option together with its value.
+        // One argument may contain an option together with its value.
         let options = Vec::from_iter(words.iter().flat_map(|word| word.split_whitespace()));
         for option in options.chunk_by(|_, next| !next.starts_with("--")) {
             directives.extend(option[0].strip_prefix("--").map(|name| RedisDirective {
