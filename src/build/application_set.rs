@@ -51,8 +51,10 @@ pub(super) fn translate_set(
     deployer: &FoundDeployer,
 ) -> Vec<GapResult<BuildRequest>> {
     let spec = deployer.spec();
-    if given_text(spec, "templatePatch").is_some() {
-        return vec![Err(unsupported(span_at(spec, "templatePatch"), "`templatePatch`"))];
+    if given_text(spec, "templatePatch").is_some()
+        && let Err(gap) = context.go_on_after(unsupported(span_at(spec, "templatePatch"), "`templatePatch`"))
+    {
+        return vec![Err(gap)];
     }
     let mut renderer = ApplicationRenderer::new(spec);
     let generators = spec.child("generators").items().iter();
@@ -71,13 +73,6 @@ fn generate(
     let directories = generator.get("git").map(|git| list_directories(context, git));
     let directories = directories.transpose()?.unwrap_or_default();
     render_applications(&deployer.object, generator, &directories, renderer).map(BuildRequest::Objects)
-}
-
-/// The Applications of one generator, whose `directories` are known. `None` if hagen cannot evaluate it.
-pub(crate) fn generate_applications(set: &Node, generator: &Node, directories: &BTreeSet<String>) -> Option<Vec<Node>> {
-    check_generator(generator).ok()?;
-    let mut renderer = ApplicationRenderer::new(set.child("spec"));
-    render_applications(set, generator, directories, &mut renderer).ok()
 }
 
 fn render_applications(
@@ -182,6 +177,8 @@ fn list_directories(context: &mut DeployerContext<'_>, git: &Node) -> GapResult<
         };
         set.extend(found.iter().map(|path| paths::relative_to(&root, path)));
     }
+    let directories = excluded.iter().map(|directory| root.join(directory));
+    context.record.excluded_directories.extend(directories);
     Ok(&included - &excluded)
 }
 

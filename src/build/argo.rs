@@ -13,9 +13,10 @@ use super::nodes::{
 use super::plugins::find_kustomize_plugin;
 use super::record::{BuildGap, GapResult, RENDER_YOURSELF};
 use super::release::{ChartLocation, ChartRelease, RemoteChart, ValuesLayer};
+use super::remotes::repository_address;
 use super::repository::{BuildResult, failed};
 use super::request::{BuildRequest, DeployerContext};
-use super::roots::{SyncPath, SyncSource, repository_address};
+use super::roots::{SyncPath, SyncSource};
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Span};
 use crate::env::paths;
@@ -25,7 +26,7 @@ use crate::kubernetes::tree::ObjectTree;
 const SKIP_MARK: &str = "+argocd:skip-file-rendering";
 
 /// `sources` replaces `source`.
-pub(crate) fn list_sources(spec: &Node) -> &[Node] {
+fn list_sources(spec: &Node) -> &[Node] {
     let single = ["source", "sourceHydrator.drySource"]
         .into_iter()
         .map(|path| spec.at(path))
@@ -109,7 +110,7 @@ fn translate_source(
     deployer: &FoundDeployer,
     source: &Node,
 ) -> GapResult<BuildRequest> {
-    check_plugin(context, source)?;
+    let source = &drop_unknown_plugin(context, source)?;
     if let Some(chart) = find_remote_chart(context, source) {
         return translate_helm(context, deployer, source, ChartLocation::Remote(chart));
     }
@@ -118,12 +119,22 @@ fn translate_source(
     let directory = context.resolve_directory(&root, source.text("path"), at)?;
     let source = &apply_overrides(context, deployer, source, &directory)?;
     // An override may name a plugin too.
-    check_plugin(context, source)?;
+    let source = &drop_unknown_plugin(context, source)?;
     match detect_source_type(context, source, &directory) {
         ArgoSourceType::Kustomize => translate_kustomize(context, source.child("kustomize"), directory, at),
         ArgoSourceType::Helm => translate_helm(context, deployer, source, ChartLocation::Local(directory)),
         ArgoSourceType::Directory => translate_directory(context, source.child("directory"), directory, at),
     }
+}
+
+/// Many plugins only fill in secrets, so a reader that goes on after a gap takes the files without the plugin.
+fn drop_unknown_plugin(context: &mut DeployerContext<'_>, source: &Node) -> GapResult<Node> {
+    let mut source = source.clone();
+    if let Err(gap) = check_plugin(context, &source) {
+        context.go_on_after(gap)?;
+        take_field(&mut source, "plugin");
+    }
+    Ok(source)
 }
 
 fn check_plugin(context: &mut DeployerContext<'_>, source: &Node) -> GapResult<()> {
@@ -329,7 +340,7 @@ fn translate_kustomize(
 }
 
 /// The `kustomize` of a source, as an edit of its Kustomization.
-pub(crate) fn read_kustomize_edit(block: &Node, at: Span) -> Node {
+fn read_kustomize_edit(block: &Node, at: Span) -> Node {
     let fields = [
         "namespace",
         "namePrefix",
@@ -399,7 +410,8 @@ fn translate_directory(
         }
     })?;
     if files.iter().any(|path| has_extension(path, &["jsonnet"])) {
-        return Err(unsupported(at, "Jsonnet"));
+        context.go_on_after(unsupported(at, "Jsonnet"))?;
+        files.retain(|path| !has_extension(path, &["jsonnet"]));
     }
     files.retain(|path| {
         let file = context.repository.source_index(path);
@@ -409,11 +421,11 @@ fn translate_directory(
 }
 
 /// The set is empty without a pattern. As in Argo CD's `include` and `exclude`, `*` also matches a slash.
-pub(crate) fn read_glob(pattern: &Node) -> BuildResult<GlobSet> {
+fn read_glob(pattern: &Node) -> BuildResult<GlobSet> {
     given_text(pattern, "").map_or_else(|| Ok(GlobSet::empty()), |text| compile_glob(text, pattern.span))
 }
 
-pub(crate) fn compile_glob(text: &str, at: Span) -> BuildResult<GlobSet> {
+pub(super) fn compile_glob(text: &str, at: Span) -> BuildResult<GlobSet> {
     // In `globset`, `**/` also matches no directory at all.
     Glob::new(&text.replace("**", "*"))
         .and_then(|glob| GlobSet::builder().add(glob).build())

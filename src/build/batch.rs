@@ -63,7 +63,8 @@ impl<'a> BatchRunner<'a> {
 
     /// Fails once no further build may start.
     pub(super) fn check_limits(&self, at: Span) -> GapResult<()> {
-        if self.builds >= MAX_BUILDS {
+        // The built-in engine starts no process, so the size of its output is limit enough.
+        if self.builds >= MAX_BUILDS && self.runner.engine.runs_programs() {
             Err(limit_gap(
                 at,
                 &format!("{MAX_BUILDS} builds"),
@@ -108,10 +109,15 @@ impl<'a> BatchRunner<'a> {
                 record: part.record,
                 unknown_values: part.unknown_values,
                 reads_directory: part.reads_directory,
+                fallback: part.fallback,
             };
+            // The changes of a deployer may fail too, so the fallback comes after them and needs them again.
             finish(index, &mut built);
+            built.blame_missing_dependency();
+            if built.fall_back() {
+                finish(index, &mut built);
+            }
             built.doubt_unprinted_values();
-            built.hide_encrypted_values();
             built
         };
         let mut built: Vec<BuiltPart> = parts

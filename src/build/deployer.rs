@@ -1,7 +1,7 @@
 //! Recognises the objects by which Flux and Argo CD deploy further objects.
 
 use super::nodes::{given_text, span_at};
-use super::record::GapDeployer;
+use super::record::{BuildOwner, GapDeployer};
 use super::references::DeployedName;
 use crate::document::url::UrlParts;
 use crate::document::{Node, Span};
@@ -16,7 +16,7 @@ pub(crate) fn is_deployer(object: &Node) -> bool {
 pub(super) type ClusterName = Option<String>;
 
 #[derive(Clone)]
-pub(crate) struct FoundDeployer {
+pub(super) struct FoundDeployer {
     pub kind: DeployerType,
     pub name: DeployedName,
     /// Its spans point into the sources.
@@ -28,7 +28,7 @@ pub(crate) struct FoundDeployer {
 }
 
 impl FoundDeployer {
-    pub(crate) fn new(object: Node, cluster: ClusterName, level: usize) -> Option<Self> {
+    pub(super) fn new(object: Node, cluster: ClusterName, level: usize) -> Option<Self> {
         Some(Self {
             kind: DeployerType::of(&object)?,
             name: DeployedName::of(&object),
@@ -42,39 +42,53 @@ impl FoundDeployer {
         span_at(&self.object, "metadata.name")
     }
 
-    pub(crate) fn spec(&self) -> &Node {
+    pub(super) fn spec(&self) -> &Node {
         self.object.child("spec")
     }
 
-    /// The namespace of the objects that name none.
-    pub(crate) fn target_namespace(&self) -> Option<&str> {
-        let flux = given_text(self.spec(), "targetNamespace");
-        match self.kind {
-            DeployerType::Kustomization => flux,
-            DeployerType::HelmRelease => flux.or(given_text(&self.object, "metadata.namespace")),
-            DeployerType::Application => given_text(self.spec(), "destination.namespace"),
-            DeployerType::ApplicationSet | DeployerType::ResourceSet => None,
-        }
+    pub(super) fn target_namespace(&self) -> Option<&str> {
+        find_target_namespace(&self.object)
     }
 
-    /// The cluster that gets the objects. Flux names it only by the object that holds its kubeconfig.
-    pub(crate) fn target_cluster(&self) -> ClusterName {
-        let text = |path: &str| given_text(self.spec(), path);
-        let server = text("destination.server").filter(|url| !is_own_server(url));
-        let named = text("kubeConfig.secretRef.name")
-            .or(text("kubeConfig.configMapRef.name"))
-            .or(text("destination.name").filter(|name| *name != "in-cluster"))
-            .or(server.map(cluster_name));
+    /// The cluster that gets the objects.
+    pub(super) fn target_cluster(&self) -> ClusterName {
+        let named = find_target_cluster(&self.object);
         named.map(str::to_owned).or_else(|| self.cluster.clone())
+    }
+
+    pub(super) fn as_owner(&self) -> BuildOwner {
+        BuildOwner::InCluster(self.cluster.clone(), self.name.clone())
     }
 
     pub(super) fn for_gap(&self) -> GapDeployer {
         GapDeployer {
             label: self.name.to_string(),
+            owner: self.as_owner(),
             namespace: self.target_namespace().map(str::to_owned),
             object: self.object.clone(),
         }
     }
+}
+
+/// The namespace of the objects that name none.
+pub(crate) fn find_target_namespace(deployer: &impl ObjectTree) -> Option<&str> {
+    let flux = given_text(deployer, "spec.targetNamespace");
+    match DeployerType::of(deployer)? {
+        DeployerType::Kustomization => flux,
+        DeployerType::HelmRelease => flux.or(given_text(deployer, "metadata.namespace")),
+        DeployerType::Application => given_text(deployer, "spec.destination.namespace"),
+        DeployerType::ApplicationSet | DeployerType::ResourceSet => None,
+    }
+}
+
+/// `None` for the deployer's own cluster. Flux names another cluster only by the object that contains its kubeconfig.
+pub(crate) fn find_target_cluster(deployer: &impl ObjectTree) -> Option<&str> {
+    let text = |path: &str| given_text(deployer.child("spec"), path);
+    let server = text("destination.server").filter(|url| !is_own_server(url));
+    text("kubeConfig.secretRef.name")
+        .or(text("kubeConfig.configMapRef.name"))
+        .or(text("destination.name").filter(|name| *name != "in-cluster"))
+        .or(server.map(cluster_name))
 }
 
 /// The name of a cluster that is given by its name or by the URL of its API server.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use super::deployer::{ClusterName, DeployerType, FoundDeployer, cluster_name, is_deployer};
 use super::inventory::identify;
@@ -14,6 +15,7 @@ use super::release::{ChartLocation, ChartRelease, ValuesLayer};
 use super::repository::{BuildRepository, BuildResult, directory_of, display_name, start_of};
 use super::request::BuildRequest;
 use super::roots::SourceRoots;
+use super::surroundings::EntrySurroundings;
 use super::translate::{list_sync_paths, translate};
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Source, Span};
@@ -23,17 +25,26 @@ use crate::kubernetes::tree::ObjectTree;
 /// The most directories that the error about a duplicate proposes.
 const MAX_PROPOSED_ENTRIES: usize = 6;
 
+#[derive(Default)]
 pub(crate) struct BuildEntry {
     /// The directories and files of one cluster.
     pub paths: Vec<PathBuf>,
     /// The values files of an entry that is a chart.
     pub values: Vec<PathBuf>,
+    /// The release of an entry that is a configured chart, with the label of its build.
+    pub release: Option<(String, ChartRelease)>,
     pub clusters: ClusterChoice,
+    /// Whether hagen has chosen the path, which is then one file or one chart.
+    pub is_inferred: bool,
+    /// Without them, the entry must deploy everything that its deployers refer to.
+    pub surroundings: Option<Arc<EntrySurroundings>>,
 }
 
 /// The clusters whose objects are wanted, if deployers name further clusters.
+#[derive(Default)]
 pub(crate) enum ClusterChoice {
     /// The cluster that syncs the entry.
+    #[default]
     Own,
     Named(String),
     All,
@@ -52,6 +63,7 @@ impl ClusterChoice {
 /// A file, a Kustomization or a chart of the entry.
 pub(super) struct EntryRequest {
     pub path: PathBuf,
+    pub label: String,
     pub anchor: Span,
     pub request: GapResult<BuildRequest>,
 }
@@ -106,11 +118,13 @@ impl BuildEntry {
     /// `None` for a Component, which deploys nothing by itself.
     fn request_part(&self, repository: &mut BuildRepository, is_named: bool, path: PathBuf) -> Option<EntryRequest> {
         let chart = is_chart(repository, &path).then(|| path.join("Chart.yaml"));
-        let kustomization = find_kustomization(repository, &path).filter(|_| chart.is_none() || self.values.is_empty());
+        let has_values = !self.values.is_empty() || self.release.is_some();
+        let kustomization = find_kustomization(repository, &path).filter(|_| chart.is_none() || !has_values);
         let file = repository.source_index(kustomization.as_ref().or(chart.as_ref()).unwrap_or(&path));
         let anchor = start_of(file);
         let request = if kustomization.is_some() {
             if !is_named
+                && !self.is_inferred
                 && repository
                     .documents(file)
                     .iter()
@@ -139,11 +153,19 @@ impl BuildEntry {
             )
             .into())
         };
-        Some(EntryRequest { path, anchor, request })
+        let label = self.release.as_ref().map(|(label, _)| label.clone());
+        Some(EntryRequest {
+            label: label.unwrap_or_else(|| display_name(&path)),
+            path,
+            anchor,
+            request,
+        })
     }
 
     fn request_chart(&self, directory: &Path) -> BuildRequest {
-        let mut release = ChartRelease::new(ChartLocation::Local(directory.to_path_buf()));
+        let configured = self.release.as_ref().map(|(_, release)| release.clone());
+        let mut release =
+            configured.unwrap_or_else(|| ChartRelease::new(ChartLocation::Local(directory.to_path_buf())));
         for file in &self.values {
             let written = paths::relative_to(directory, &paths::normalize(file));
             release.values.push(ValuesLayer::file(directory, &written));
@@ -164,7 +186,7 @@ impl BuildEntry {
         roots: &mut SourceRoots,
         parts: &mut Vec<EntryPart>,
     ) -> SelfManagers {
-        let mut referenced = ReferencedObjects::default();
+        let mut referenced = ReferencedObjects::new(self.surroundings.clone());
         let mut deployers = Vec::new();
         for part in parts.iter() {
             let Ok(traced) = &part.built.content else { continue };
@@ -186,6 +208,8 @@ impl BuildEntry {
 
         let mut built = BTreeSet::new();
         let mut managers = Vec::new();
+        // An inferred entry has one part, and no directory that a deployer could build.
+        deployers.retain(|_| !self.is_inferred);
         for (path, deployer) in deployers {
             let mut directories = list_built_directories(repository, roots, &referenced, &deployer);
             // A chart that the user named has the values of `--values`.
@@ -229,7 +253,7 @@ fn list_built_directories(
     deployer: &FoundDeployer,
 ) -> Vec<PathBuf> {
     let mut directories = Vec::new();
-    for request in translate(repository, roots, referenced, deployer)
+    for request in translate(repository, roots, referenced, deployer, false)
         .requests
         .into_iter()
         .flatten()

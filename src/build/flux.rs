@@ -11,8 +11,9 @@ use super::nodes::{field_mut, given_text, given_texts, is_true, items_mut, span_
 use super::record::{BuildGap, GapResult, RENDER_YOURSELF};
 use super::references::{DeployedName, ReferencedObjects, read_data};
 use super::release::{ChartLocation, ChartRelease, RemoteChart, ValuesLayer};
+use super::remotes::repository_address;
 use super::request::{BuildRequest, DeployerContext};
-use super::roots::{SourceRoots, SyncPath, SyncSource, repository_address};
+use super::roots::{SourceRoots, SyncPath, SyncSource};
 use super::secrets;
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, plain};
@@ -139,7 +140,7 @@ pub(super) fn translate_kustomization(
 }
 
 /// The `spec` of a Flux Kustomization, as an edit of the Kustomization in its path.
-pub(crate) fn read_kustomization_edit(spec: &Node) -> Node {
+fn read_kustomization_edit(spec: &Node) -> Node {
     let mut edit = read_patches(spec, &["namePrefix", "nameSuffix", "components"]);
     if given_text(spec, "targetNamespace").is_some() {
         *field_mut(&mut edit, "namespace") = spec.child("targetNamespace").clone();

@@ -3,13 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use serde_json::json;
+
 use super::chart_dependencies::{CHART_LOCKS, CHART_MANIFESTS, list_dependencies, resolve_dependency};
 use super::chart_files::ChartFiles;
 use super::chart_trace::ChartTrace;
 use super::program::BuildInput;
+use super::record::BuildGap;
 use super::release::{ChartLocation, ChartRelease, RemoteChart, ValuesLayer};
 use super::repository::{BuildRepository, BuildResult, directory_of, failed, start_of};
 use super::stable::freeze_clock;
+use crate::diagnostics::Diagnostic;
+use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Span, plain};
 use crate::env::paths;
 use crate::scan::objects::text_at;
@@ -252,7 +257,9 @@ impl ChartCollector<'_> {
         }
         if !remote.is_empty() {
             let locks = self.read_locks(directory)?;
-            self.add_remote_dependencies(&remote, &locks, &copy, scope)?;
+            let has_templates = self.repository.is_directory(&directory.join("templates"));
+            let may_omit = self.repository.accepts_gaps && has_templates;
+            self.add_remote_dependencies(&remote, &locks, &copy, scope, may_omit)?;
         }
         for (number, (name, path)) in unpacked.iter().enumerate() {
             let uses = declared
@@ -307,16 +314,17 @@ impl ChartCollector<'_> {
             }
             self.input.add_file(copy.join(name), bytes, at)?;
         }
-        self.add_remote_dependencies(&absent, &locks, &copy.join("charts"), scope)
+        self.add_remote_dependencies(&absent, &locks, &copy.join("charts"), scope, false)
     }
 
-    /// Each dependency comes with the place at which to report it.
+    /// Each dependency comes with the place at which to report it. With `may_omit`, a missing one is only a gap.
     fn add_remote_dependencies(
         &mut self,
         dependencies: &[(&Node, Span)],
         locks: &[Node],
         copy: &Path,
         scope: &[String],
+        may_omit: bool,
     ) -> BuildResult<()> {
         let mut first_missing = None;
         let mut numbers = BTreeMap::new();
@@ -330,6 +338,9 @@ impl ChartCollector<'_> {
                     let number = numbers.entry(wanted.clone()).or_insert(position);
                     let copy = copy.join(format!("remote-{number}"));
                     self.add_remote(chart, &copy, &[scope, &[alias.to_owned()]].concat(), at)?;
+                }
+                Err(problem) if may_omit => {
+                    self.add_empty_dependency(&wanted, &copy.join(format!("omitted-{position}")), &problem)?;
                 }
                 // The search goes on, so that `hagen charts` lists all dependencies at once.
                 Err(problem) if self.repository.charts.is_given() => first_missing = first_missing.or(Some(problem)),
@@ -345,6 +356,19 @@ impl ChartCollector<'_> {
             }
         }
         first_missing.map_or(Ok(()), Err)
+    }
+
+    /// Helm refuses a chart that lacks a dependency, and accepts a dependency without templates.
+    fn add_empty_dependency(&mut self, wanted: &RemoteChart, copy: &Path, problem: &Diagnostic) -> BuildResult<()> {
+        let gap = BuildGap::from_problem(GapReason::MissingChart, problem);
+        self.input
+            .record
+            .omitted_dependencies
+            .push((wanted.name.clone(), gap.clone()));
+        self.input.record.gaps.push(gap);
+        let description = json!({"apiVersion": "v2", "name": wanted.name, "version": "0.0.0"});
+        self.input
+            .add_file(copy.join("Chart.yaml"), description.to_string().into_bytes(), self.at)
     }
 
     fn check_depth(&self, copy: &Path) -> BuildResult<()> {

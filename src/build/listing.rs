@@ -4,8 +4,9 @@ use std::path::{Path, PathBuf};
 
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 
+pub(crate) use super::manifest::is_kustomization;
 use super::program::MAX_INPUT_ENTRIES;
-use super::repository::{BuildRepository, BuildResult, failed};
+use super::repository::{BuildRepository, BuildResult, directory_of, failed};
 use crate::document::Span;
 use crate::scan::coverage::KUSTOMIZATION_NAMES;
 
@@ -29,6 +30,17 @@ pub(crate) fn find_kustomization(repository: &BuildRepository, directory: &Path)
 
 pub(crate) fn is_chart(repository: &BuildRepository, directory: &Path) -> bool {
     repository.is_file(&directory.join("Chart.yaml"))
+}
+
+pub(crate) fn is_yaml_or_json(path: &Path) -> bool {
+    has_extension(path, &["yaml", "yml", "json"]) || is_kustomization(path)
+}
+
+/// Whether Helm reads a file as a template or a dependency of a chart.
+pub(crate) fn is_chart_part(repository: &BuildRepository, path: &Path) -> bool {
+    let inside = path.ancestors().take_while(|above| *above != repository.top);
+    let mut parts = inside.filter(|above| above.file_name().is_some_and(|it| it == "templates" || it == "charts"));
+    parts.any(|part| is_chart(repository, directory_of(part)))
 }
 
 pub(crate) fn is_hidden(path: &Path) -> bool {

@@ -19,7 +19,7 @@ pub(crate) const fn empty_map(span: Span) -> Node {
 }
 
 /// The text at a path, unless it is missing or empty. The controllers treat both alike.
-pub(crate) fn given_text<'a>(node: &'a Node, path: &str) -> Option<&'a str> {
+pub(crate) fn given_text<'a>(node: &'a impl ObjectTree, path: &str) -> Option<&'a str> {
     Some(node.text(path)).filter(|text| !text.is_empty())
 }
 

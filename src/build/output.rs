@@ -1,11 +1,14 @@
 //! The final objects of one build as a file, whose places lead back to the sources.
 
 use std::collections::BTreeSet;
+use std::sync::OnceLock;
 
 use super::field::{BuiltField, follow_steps};
 use super::nodes::write_document;
-use super::printed::{BuildTrace, ProgramOutput};
+use super::printed::ProgramOutput;
 use super::record::{BuildGap, BuildName, BuildOwner, BuildRecord};
+use super::references::hide_encrypted_values;
+use super::unapplied::OverlayNotes;
 use crate::document::{Node, Source, Span};
 use crate::scan::places::BUILD_OUTPUT;
 use crate::scan::{FileSet, Kind, map_spans};
@@ -23,9 +26,9 @@ impl TracedObjects {
             .map_or(span, |printed| printed.source_span(sources, span))
     }
 
-    /// A copy of one of the objects, whose spans point into the sources.
+    /// A copy of one of the objects, whose spans point into the sources and whose encrypted values are hidden.
     pub(super) fn with_source_spans(&self, sources: &[Source], object: &Node) -> Node {
-        let mut copy = object.clone();
+        let mut copy = hide_encrypted_values(object.clone());
         map_spans(&mut copy, &|span| *span = self.source_span(sources, *span));
         copy
     }
@@ -36,50 +39,48 @@ pub(crate) struct BuildOutput {
     pub directory: String,
     pub anchor: Span,
     pub owner: Option<BuildOwner>,
-    /// The parts and values without which the objects were built.
-    pub gaps: Vec<BuildGap>,
     /// The names of the `helmCharts` that were left out, each with its gap.
     pub omitted_charts: Vec<(String, BuildGap)>,
-    pub files: FileSet,
+    /// The same for the dependencies of a local chart.
+    pub omitted_dependencies: Vec<(String, BuildGap)>,
+    pub notes: OverlayNotes,
     pub used: BTreeSet<u32>,
+    pub inputs: BTreeSet<u32>,
     pub replaced: BTreeSet<u32>,
-    /// The deployers in `files` that were built.
+    /// Without an entry: the deployers in `files` that were built.
     pub installed: BTreeSet<Span>,
     /// The cluster that gets the objects, unless it is the entry's own.
     pub cluster: Option<String>,
     traced: TracedObjects,
+    /// It is made on demand, because a comparison needs only the objects.
+    written: OnceLock<WrittenOutput>,
+}
+
+/// The objects as a file that the rules can read.
+struct WrittenOutput {
+    files: FileSet,
     /// The start of each traced object in `files`. It is empty if `files` holds the printed text itself.
     starts: Vec<u32>,
     /// The start of each object in `files`, with the indices of its file and document.
     documents: Vec<(u32, usize, usize)>,
 }
 
-impl BuildOutput {
-    /// The output of a program that no deployer changes afterwards.
-    pub(crate) fn from_printed(name: BuildName, record: BuildRecord, printed: ProgramOutput) -> Self {
-        let text = printed.source.text.clone();
-        let traced = TracedObjects {
-            objects: printed.objects.clone(),
-            printed: Some(printed),
-        };
-        Self::new(name, record, traced, text)
-    }
-
-    pub(super) fn from_objects(name: BuildName, record: BuildRecord, traced: TracedObjects) -> Self {
+impl WrittenOutput {
+    fn from_objects(directory: &str, objects: &[Node]) -> Self {
         let mut text = String::new();
         let mut starts = Vec::new();
-        for object in &traced.objects {
+        for object in objects {
             starts.push(text.len() as u32);
-            write_document(object, &mut text);
+            write_document(&hide_encrypted_values(object.clone()), &mut text);
         }
         Self {
             starts,
-            ..Self::new(name, record, traced, text)
+            ..Self::from_text(directory, text)
         }
     }
 
-    fn new(name: BuildName, record: BuildRecord, traced: TracedObjects, text: String) -> Self {
-        let files = FileSet::read([(format!("{}/{BUILD_OUTPUT}", name.directory), text)]);
+    fn from_text(directory: &str, text: String) -> Self {
+        let files = FileSet::read([(format!("{directory}/{BUILD_OUTPUT}"), text)]);
         let mut documents = Vec::new();
         for (at, file) in files.files.iter().enumerate() {
             if file.kind == Kind::Kubernetes {
@@ -89,38 +90,58 @@ impl BuildOutput {
         }
         documents.sort_unstable();
         Self {
-            label: name.label,
-            directory: name.directory,
-            anchor: name.anchor,
-            owner: name.owner,
-            gaps: record.gaps,
-            omitted_charts: record.omitted_charts,
             files,
-            used: record.used,
-            replaced: record.replaced,
-            installed: BTreeSet::new(),
-            cluster: None,
-            traced,
             starts: Vec::new(),
             documents,
         }
     }
+}
 
-    pub(crate) fn name(&self) -> BuildName {
-        BuildName {
-            label: self.label.clone(),
-            directory: self.directory.clone(),
-            anchor: self.anchor,
-            owner: self.owner.clone(),
+impl BuildOutput {
+    /// The output of a program that no deployer changes afterwards.
+    pub(crate) fn from_printed(name: BuildName, record: BuildRecord, printed: ProgramOutput) -> Self {
+        let written = WrittenOutput::from_text(&name.directory, printed.source.text.clone());
+        let traced = TracedObjects {
+            objects: printed.objects.clone(),
+            printed: Some(printed),
+        };
+        Self {
+            written: written.into(),
+            ..Self::from_objects(name, record, traced)
         }
     }
 
-    /// The files of an overlay other than its resources, above all its Kustomizations and patches.
-    pub(crate) fn list_edits(&self) -> BTreeSet<u32> {
-        match self.traced.printed.as_ref().map(|printed| &printed.trace) {
-            Some(BuildTrace::Overlay(overlay)) => &self.replaced - &overlay.resource_files().collect(),
-            Some(BuildTrace::Chart(_)) | None => BTreeSet::new(),
+    pub(super) fn from_objects(name: BuildName, record: BuildRecord, traced: TracedObjects) -> Self {
+        Self {
+            label: name.label,
+            directory: name.directory,
+            anchor: name.anchor,
+            owner: name.owner,
+            omitted_charts: record.omitted_charts,
+            omitted_dependencies: record.omitted_dependencies,
+            notes: record.notes,
+            used: record.used,
+            inputs: record.inputs,
+            replaced: record.replaced,
+            installed: BTreeSet::new(),
+            cluster: None,
+            traced,
+            written: OnceLock::new(),
         }
+    }
+
+    fn written(&self) -> &WrittenOutput {
+        self.written
+            .get_or_init(|| WrittenOutput::from_objects(&self.directory, &self.traced.objects))
+    }
+
+    pub(crate) fn files(&self) -> &FileSet {
+        &self.written().files
+    }
+
+    /// Whether Kustomize or Helm has made the objects.
+    pub(crate) const fn is_printed(&self) -> bool {
+        self.traced.printed.is_some()
     }
 
     /// The objects as they were built. Unlike `files`, they include those of which no reader knows the kind.
@@ -145,19 +166,19 @@ impl BuildOutput {
     }
 
     fn traced_span(&self, sources: &[Source], span: Span) -> Option<Span> {
-        if self.starts.is_empty() {
+        let WrittenOutput {
+            files,
+            starts,
+            documents,
+        } = self.written();
+        if starts.is_empty() {
             return self.traced.printed.as_ref().map(|_| span);
         }
-        let index = self
-            .starts
-            .partition_point(|start| *start <= span.start)
-            .checked_sub(1)?;
-        let first = self
-            .documents
-            .partition_point(|(start, ..)| *start < self.starts[index]);
-        let (_, file, document) = *self.documents.get(first)?;
-        let written = &self.files.files[file].documents[document];
-        let field = BuiltField::at(self.files.sources.first()?, written, span);
+        let index = starts.partition_point(|start| *start <= span.start).checked_sub(1)?;
+        let first = documents.partition_point(|(start, ..)| *start < starts[index]);
+        let (_, file, document) = *documents.get(first)?;
+        let written = &files.files[file].documents[document];
+        let field = BuiltField::at(files.sources.first()?, written, span);
         let texts = match &self.traced.printed {
             Some(printed) => std::slice::from_ref(&printed.source),
             None => sources,

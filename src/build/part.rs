@@ -3,24 +3,24 @@
 use std::cell::LazyCell;
 use std::path::{Path, PathBuf};
 
+use super::built_in;
 use super::deployer::FoundDeployer;
 use super::job::{BuildJob, CollectedJob};
 use super::kustomize;
-use super::nodes::{api_group, field_mut, given_text, set_text, size_in_bytes, visit_scalars};
-use super::output::{BuildOutput, TracedObjects};
+use super::nodes::{api_group, field_mut, given_text, set_text, size_in_bytes};
+use super::output::TracedObjects;
 use super::printed::parse_objects;
 use super::program::BuildInput;
-use super::record::{BuildGap, BuildName, BuildOwner, BuildRecord, GapResult};
-use super::references::{ENCRYPTED, ReferencedObjects};
+use super::record::{BuildGap, BuildName, BuildRecord, GapResult};
+use super::references::ReferencedObjects;
 use super::repository::{BuildRepository, BuildResult, directory_of, display_name, failed, start_of};
 use super::request::BuildRequest;
+use super::runner::BuildEngine;
 use super::secrets;
-use super::substitution::substitute;
+use super::substitution::{VariableSources, substitute};
 use crate::diagnostics::Diagnostic;
 use crate::diagnostics::gap::GapReason;
-use crate::document::node::Scalar;
 use crate::document::{Node, Source, Span};
-use crate::knowledge::placeholders::placeholder;
 use crate::kubernetes::kinds::is_cluster_scoped;
 use crate::kubernetes::tree::ObjectTree;
 
@@ -33,6 +33,13 @@ pub(super) struct BuildPart<T> {
     pub unknown_values: Vec<Node>,
     /// Whether the directory in `name` is built, and does not merely hold a deployer or a single manifest.
     pub reads_directory: bool,
+    /// The result of the built-in engine, which counts if the program fails.
+    pub fallback: Option<FallbackBuild>,
+}
+
+pub(super) struct FallbackBuild {
+    objects: Vec<Node>,
+    record: BuildRecord,
 }
 
 pub(super) enum PreparedBuild {
@@ -46,10 +53,11 @@ pub(super) type BuiltPart = BuildPart<TracedObjects>;
 impl BuildPart<PreparedBuild> {
     pub(super) fn prepare(
         repository: &mut BuildRepository,
+        engine: &BuildEngine,
         request: GapResult<BuildRequest>,
         label: String,
         anchor: Span,
-        mut record: BuildRecord,
+        record: BuildRecord,
     ) -> Self {
         let beside_anchor = directory_of(Path::new(&repository.sources[anchor.file as usize].name));
         let directory = request.as_ref().ok().and_then(BuildRequest::directory);
@@ -60,13 +68,8 @@ impl BuildPart<PreparedBuild> {
             .as_ref()
             .map(BuildRequest::list_unknown_values)
             .unwrap_or_default();
-        let content = request.and_then(|request| collect(repository, request, anchor, &mut record));
-        // The files themselves show such a fault, whatever else was left out.
-        if content.is_err() {
-            record.gaps.clear();
-        }
-        Self {
-            content,
+        let mut part = Self {
+            content: Ok(PreparedBuild::Objects(Vec::new())),
             unknown_values,
             reads_directory,
             name: BuildName {
@@ -76,8 +79,71 @@ impl BuildPart<PreparedBuild> {
                 owner: None,
             },
             record,
+            fallback: None,
+        };
+        part.content = request.and_then(|request| part.read_request(repository, engine, request));
+        // The files themselves show such a fault, whatever else was left out.
+        if part.content.is_err() {
+            part.record.gaps.clear();
+        }
+        part
+    }
+
+    fn read_request(
+        &mut self,
+        repository: &mut BuildRepository,
+        engine: &BuildEngine,
+        request: BuildRequest,
+    ) -> GapResult<PreparedBuild> {
+        let anchor = self.name.anchor;
+        let needs_program = matches!(request, BuildRequest::Overlay { .. } | BuildRequest::Chart { .. });
+        let without_programs = match engine {
+            BuildEngine::Programs => return collect_into(repository, request, anchor, &mut self.record),
+            BuildEngine::ProgramsOrBuiltIn(labels) if needs_program => labels,
+            BuildEngine::BuiltIn | BuildEngine::ProgramsOrBuiltIn(_) => {
+                return build_into(repository, &request, anchor, &mut self.record).map(PreparedBuild::Objects);
+            }
+        };
+
+        let mut record = self.record.clone();
+        let objects = build_into(repository, &request, anchor, &mut record);
+        self.fallback = objects.ok().map(|objects| FallbackBuild { objects, record });
+        // A build that no program may run is collected all the same, so that its files count as read.
+        let prepared = collect_into(repository, request, anchor, &mut self.record)?;
+        match without_programs.get(&self.name.label) {
+            Some(gap) => Err(BuildGap::new(gap.reason, anchor, &gap.cause, &gap.next_step).into()),
+            None => Ok(prepared),
         }
     }
+}
+
+/// Reads a request with the built-in engine.
+fn build_into(
+    repository: &mut BuildRepository,
+    request: &BuildRequest,
+    anchor: Span,
+    record: &mut BuildRecord,
+) -> GapResult<Vec<Node>> {
+    let mut own = BuildRecord::default();
+    let objects = built_in::build(repository, request, anchor, &mut own);
+    record.notes = std::mem::take(&mut own.notes);
+    record.inputs.extend(&own.used);
+    record.append(own);
+    objects
+}
+
+/// Collects the files that the program of a request needs.
+fn collect_into(
+    repository: &mut BuildRepository,
+    request: BuildRequest,
+    anchor: Span,
+    record: &mut BuildRecord,
+) -> GapResult<PreparedBuild> {
+    let mut own = BuildRecord::default();
+    let prepared = collect(repository, request, anchor, &mut own);
+    record.inputs.extend(&own.used);
+    record.append(own);
+    prepared
 }
 
 fn collect(
@@ -119,29 +185,6 @@ fn collect(
         }
     };
     Ok(PreparedBuild::Job(Box::new(job)))
-}
-
-/// Reads a manifest that is applied as it is, as a build of its own.
-pub(crate) fn read_lone_manifest(repository: &mut BuildRepository, path: &Path) -> GapResult<BuildOutput> {
-    let name = BuildName {
-        label: display_name(path),
-        directory: display_name(directory_of(path)),
-        anchor: start_of(repository.source_index(path)),
-        owner: None,
-    };
-    let mut record = BuildRecord::default();
-    match read_manifests(repository, &[path.to_path_buf()], name.anchor, &mut record) {
-        Ok(objects) => Ok(BuildOutput::from_objects(
-            name,
-            record,
-            TracedObjects { objects, printed: None },
-        )),
-        Err(problem) => Err(Box::new(BuildGap {
-            used: [name.anchor.file].into(),
-            build: Some(name),
-            ..BuildGap::from_problem(GapReason::Failure, &problem)
-        })),
-    }
 }
 
 /// A directory often holds the files of other programs too, so only a file that looks like a manifest must be valid.
@@ -201,15 +244,57 @@ impl BuiltPart {
         objects.max(printed.map_or(0, |printed| printed.source.text.len()))
     }
 
+    /// A chart often cannot be rendered without the templates or the default values of a dependency.
+    pub(super) fn blame_missing_dependency(&mut self) {
+        if let Err(gap) = &mut self.content
+            && gap.reason == GapReason::Failure
+            && let Some((_, missing)) = self.record.omitted_dependencies.first()
+        {
+            **gap = missing.clone();
+        }
+    }
+
+    /// Takes the objects of the built-in engine if the program gave none, and returns whether it did.
+    pub(super) fn fall_back(&mut self) -> bool {
+        let Some(FallbackBuild { objects, mut record }) = self.fallback.take() else {
+            return false;
+        };
+        // Kustomize does not read the configuration of a plugin that was left out.
+        record.inputs.extend(&self.record.inputs);
+        let Err(gap) = &self.content else {
+            let is_partial = self.record.gaps.iter().any(|gap| gap.reason != GapReason::Value);
+            self.record.inputs = record.inputs;
+            self.record.notes = record.notes;
+            self.record.notes.keep_unsettled(is_partial);
+            return false;
+        };
+
+        record.gaps.push(BuildGap {
+            build: Some(self.name.clone()),
+            inputs: record.inputs.clone(),
+            ..BuildGap::clone(gap)
+        });
+        record.secrets.append(&mut self.record.secrets);
+        self.record = record;
+        self.content = Ok(TracedObjects { objects, printed: None });
+        true
+    }
+
     /// Makes the changes that a deployer makes after its build.
     pub(super) fn apply_deployer(
         &mut self,
         deployer: &FoundDeployer,
         referenced: &ReferencedObjects,
         sources: &[Source],
+        keeps_unknown_variables: bool,
     ) {
+        let variables = VariableSources {
+            deployer,
+            referenced,
+            keeps_unknown: keeps_unknown_variables,
+        };
         if let Ok(traced) = &mut self.content
-            && let Err(problem) = substitute(traced, deployer, referenced, sources, &mut self.record)
+            && let Err(problem) = substitute(traced, &variables, sources, &mut self.record)
         {
             self.content = Err(problem.into());
         }
@@ -220,7 +305,7 @@ impl BuiltPart {
 
     /// Names the deployer in the build and its gaps. A placeholder's gap names none, because many share a variable.
     pub(super) fn name_deployer(&mut self, deployer: &FoundDeployer) {
-        self.name.owner = Some(BuildOwner::InCluster(deployer.cluster.clone(), deployer.name.clone()));
+        self.name.owner = Some(deployer.as_owner());
         let whole = self.content.as_mut().err().map(Box::as_mut);
         for gap in self
             .record
@@ -256,18 +341,6 @@ impl BuiltPart {
         } else if let Some(value) = self.unknown_values.first() {
             let text = "the chart only prints this unknown value; in a condition, it would count as true";
             self.record.assume(value.span, text.to_owned());
-        }
-    }
-
-    /// Replaces each value that SOPS has encrypted by a placeholder.
-    pub(super) fn hide_encrypted_values(&mut self) {
-        let hide = |scalar: &mut Scalar| {
-            if scalar.text.starts_with(ENCRYPTED) && scalar.text.ends_with(']') {
-                scalar.text = placeholder("encrypted").into();
-            }
-        };
-        for object in self.content.iter_mut().flat_map(|traced| &mut traced.objects) {
-            visit_scalars(object, &hide);
         }
     }
 }

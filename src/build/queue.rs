@@ -11,10 +11,10 @@ use super::inventory::{DeployedInventory, keep_last_definitions};
 use super::part::{BuildPart, BuiltPart, PreparedBuild};
 use super::record::{BuildError, BuildGap, BuildRecord, GapResult};
 use super::references::{DeployedName, ReferencedObjects};
-use super::repository::{BuildRepository, display_name};
+use super::repository::BuildRepository;
 use super::roots::SourceRoots;
 use super::runner::BuildRunner;
-use super::translate::{TranslatedDeployer, translate};
+use super::translate::{TranslatedDeployer, list_sync_paths, translate};
 use crate::diagnostics::gap::GapReason;
 use crate::document::Span;
 use crate::kubernetes::tree::ObjectTree;
@@ -35,12 +35,15 @@ pub(crate) fn expand_entry(
     entry: &BuildEntry,
     report_progress: &mut dyn FnMut(BuildProgress),
 ) -> ExpandedEntry {
+    let mut roots = SourceRoots::new(repository);
+    roots.names_remote = entry.surroundings.as_ref().is_some_and(|it| it.names_remote);
     let mut queue = DeployerQueue {
-        roots: SourceRoots::new(repository),
+        roots,
         repository,
+        runner,
         entry,
         batches: BatchRunner::new(runner),
-        inventory: DeployedInventory::default(),
+        inventory: DeployedInventory::new(entry.surroundings.clone()),
         waiting: BTreeMap::new(),
         seen: BTreeSet::new(),
         other_clusters: BTreeMap::new(),
@@ -78,6 +81,7 @@ struct DeployerWait {
 
 struct DeployerQueue<'a> {
     repository: &'a mut BuildRepository,
+    runner: &'a BuildRunner,
     entry: &'a BuildEntry,
     roots: SourceRoots,
     batches: BatchRunner<'a>,
@@ -102,8 +106,9 @@ impl DeployerQueue<'_> {
             let mut prepared = Vec::new();
             for own in requests.by_ref().take(BATCH_SIZE) {
                 let request = self.batches.check_limits(own.anchor).and(own.request);
-                let label = display_name(&own.path);
-                let part = BuildPart::prepare(self.repository, request, label, own.anchor, BuildRecord::default());
+                let engine = &self.runner.engine;
+                let record = BuildRecord::default();
+                let part = BuildPart::prepare(self.repository, engine, request, own.label, own.anchor, record);
                 self.batches.count_builds(&part, false);
                 prepared.push(part);
                 paths.push(own.path);
@@ -117,7 +122,9 @@ impl DeployerQueue<'_> {
                     .map(|(path, built)| EntryPart { path, built }),
             );
         }
-        refuse_duplicates(&parts, &self.repository.sources)?;
+        if !self.entry.is_inferred {
+            refuse_duplicates(&parts, &self.repository.sources)?;
+        }
         // A Namespace may still be repeated within one part.
         for part in &mut parts {
             keep_last_definitions(std::slice::from_mut(&mut part.built));
@@ -190,7 +197,7 @@ impl DeployerQueue<'_> {
     fn find_wait(&self, deployer: &FoundDeployer) -> DeployerWait {
         let referenced = self.inventory.referenced_by(deployer);
         let mut missing = list_references(deployer, referenced, &self.roots);
-        missing.retain(|name| referenced.get(name).is_none());
+        missing.retain(|name| referenced.get_deployed(name).is_none());
         if missing.is_empty() {
             return DeployerWait::default();
         }
@@ -220,15 +227,17 @@ impl DeployerQueue<'_> {
         }
         let inventory = &self.inventory;
         let repository = &*self.repository;
+        let keeps_unknown_variables = self.runner.keeps_unknown_variables;
         let built = self.batches.run(repository, prepared, |index, part| {
             let referenced = initial.unwrap_or(inventory.referenced_by(owners[index]));
-            part.apply_deployer(owners[index], referenced, &repository.sources);
+            part.apply_deployer(owners[index], referenced, &repository.sources, keeps_unknown_variables);
         });
         let mut built = built.into_iter();
         for (deployer, count) in deployers.iter().zip(counts) {
             let mut parts: Vec<BuiltPart> = built.by_ref().take(count).collect();
             keep_last_definitions(&mut parts);
-            if parts.iter().all(|part| part.content.is_ok()) {
+            let is_whole = |part: &BuiltPart| part.content.is_ok() && part.record.omitted_dependencies.is_empty();
+            if parts.iter().all(is_whole) {
                 self.inventory
                     .cluster_mut(&deployer.cluster)
                     .installed
@@ -248,8 +257,17 @@ impl DeployerQueue<'_> {
         initial: Option<&ReferencedObjects>,
     ) -> Vec<BuildPart<PreparedBuild>> {
         let referenced = initial.unwrap_or(self.inventory.referenced_by(deployer));
+        if self.entry.surroundings.is_some() {
+            // The entry may be only a part of a cluster, so its own deployers need not have shown every source.
+            let mut uses = list_sync_paths(deployer, referenced);
+            uses.retain(|used| self.roots.find(&used.source).is_none());
+            let file = self.repository.path_of(deployer.anchor().file);
+            self.roots.infer(self.repository, file, &uses);
+        }
+
+        let engine = &self.runner.engine;
         let translated = match self.check_limits(deployer) {
-            Ok(()) => translate(self.repository, &self.roots, referenced, deployer),
+            Ok(()) => translate(self.repository, &self.roots, referenced, deployer, engine.is_lenient()),
             Err(gap) => TranslatedDeployer {
                 requests: vec![Err(gap)],
                 record: BuildRecord::default(),
@@ -261,7 +279,8 @@ impl DeployerQueue<'_> {
             let is_last = allowed.is_err();
             let label = deployer.name.to_string();
             let record = translated.record.clone();
-            let part = BuildPart::prepare(self.repository, allowed.and(request), label, deployer.anchor(), record);
+            let request = allowed.and(request);
+            let part = BuildPart::prepare(self.repository, engine, request, label, deployer.anchor(), record);
             self.batches.count_builds(&part, true);
             parts.push(part);
             if is_last {
@@ -285,7 +304,7 @@ impl DeployerQueue<'_> {
 
     fn finish(self) -> ExpandedEntry {
         let choice = &self.entry.clusters;
-        let is_found = self.inventory.0.keys().any(|cluster| choice.includes(cluster));
+        let is_found = self.inventory.clusters.keys().any(|cluster| choice.includes(cluster));
         let mut expanded = ExpandedEntry::from_inventory(self.inventory, choice);
         expanded.error = self.batches.missing_program.into_inner();
         match choice {

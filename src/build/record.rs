@@ -1,9 +1,11 @@
 //! What a build read, assumed and left out.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 use super::references::DeployedName;
 use super::release::RemoteChart;
+use super::unapplied::OverlayNotes;
 use crate::diagnostics::gap::GapReason;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Node, Span};
@@ -60,17 +62,22 @@ pub(crate) struct BuildGap {
     pub deployer: Option<GapDeployer>,
     /// The finding, if a whole build was refused, or failed although all its values were known.
     pub failure: Option<Diagnostic>,
-    /// The build that gave no output because of the gap.
+    /// The build that no program completed because of the gap.
     pub build: Option<BuildName>,
     /// The directory that it builds, if that lies in this repository.
     pub directory: Option<String>,
     /// The sources of the build that failed.
     pub used: BTreeSet<u32>,
+    /// Those of them that the build itself read.
+    pub inputs: BTreeSet<u32>,
+    /// Whether the missing objects may be deployers of any directory.
+    pub hides_any_path: bool,
 }
 
 #[derive(Debug, Clone)]
 pub(crate) struct GapDeployer {
     pub label: String,
+    pub owner: BuildOwner,
     /// The namespace into which it deploys, if it names one.
     pub namespace: Option<String>,
     pub object: Node,
@@ -91,6 +98,8 @@ impl BuildGap {
             failure: None,
             build: None,
             used: BTreeSet::new(),
+            inputs: BTreeSet::new(),
+            hides_any_path: false,
         }
     }
 
@@ -127,6 +136,8 @@ pub(crate) struct BuildAssumption {
 pub(crate) struct BuildRecord {
     /// The sources that were read for it.
     pub used: BTreeSet<u32>,
+    /// Those of them that the build itself read, unlike the files of its deployer and of its variables.
+    pub inputs: BTreeSet<u32>,
     /// The sources whose objects the result replaces.
     pub replaced: BTreeSet<u32>,
     /// Values that the sources show to be secret.
@@ -136,6 +147,12 @@ pub(crate) struct BuildRecord {
     pub missing_charts: BTreeSet<RemoteChart>,
     /// The names of the `helmCharts` that were left out, each with its gap.
     pub omitted_charts: Vec<(String, BuildGap)>,
+    /// The names of the dependencies without which a local chart is rendered, each with its gap.
+    pub omitted_dependencies: Vec<(String, BuildGap)>,
+    /// The directories that an ApplicationSet excludes.
+    pub excluded_directories: BTreeSet<PathBuf>,
+    /// It is empty unless the built-in engine has read the build.
+    pub notes: OverlayNotes,
 }
 
 impl BuildRecord {
@@ -145,11 +162,14 @@ impl BuildRecord {
 
     pub(super) fn append(&mut self, other: Self) {
         self.used.extend(other.used);
+        self.inputs.extend(other.inputs);
         self.replaced.extend(other.replaced);
         self.secrets.extend(other.secrets);
         self.gaps.extend(other.gaps);
         self.assumptions.extend(other.assumptions);
         self.missing_charts.extend(other.missing_charts);
         self.omitted_charts.extend(other.omitted_charts);
+        self.omitted_dependencies.extend(other.omitted_dependencies);
+        self.excluded_directories.extend(other.excluded_directories);
     }
 }

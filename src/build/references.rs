@@ -2,15 +2,29 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 
-use super::nodes::{api_group, given_text, text_node};
+use super::nodes::{api_group, given_text, text_node, visit_scalars};
+use super::surroundings::EntrySurroundings;
 use crate::document::Node;
-use crate::knowledge::placeholders::has_placeholder;
+use crate::document::node::Scalar;
+use crate::knowledge::placeholders::{has_placeholder, placeholder};
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::decode_base64;
 
 /// The start of a value that SOPS has encrypted.
 pub(super) const ENCRYPTED: &str = "ENC[";
+
+/// Replaces each value that SOPS has encrypted by a placeholder.
+pub(super) fn hide_encrypted_values(mut tree: Node) -> Node {
+    let hide = |scalar: &mut Scalar| {
+        if scalar.text.starts_with(ENCRYPTED) && scalar.text.ends_with(']') {
+            scalar.text = placeholder("encrypted").into();
+        }
+    };
+    visit_scalars(&mut tree, &hide);
+    tree
+}
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct DeployedName {
@@ -20,7 +34,7 @@ pub(crate) struct DeployedName {
 }
 
 impl DeployedName {
-    pub(crate) fn of(object: &Node) -> Self {
+    pub(crate) fn of(object: &impl ObjectTree) -> Self {
         Self {
             kind: object.text("kind").to_owned(),
             namespace: object.text("metadata.namespace").to_owned(),
@@ -48,9 +62,20 @@ impl fmt::Display for DeployedName {
 
 /// The objects of one cluster that a deployer may refer to. Their spans point into the sources.
 #[derive(Default)]
-pub(crate) struct ReferencedObjects(BTreeMap<DeployedName, Node>);
+pub(crate) struct ReferencedObjects {
+    deployed: BTreeMap<DeployedName, Node>,
+    /// Supplies the objects that the entry does not deploy.
+    surroundings: Option<Arc<EntrySurroundings>>,
+}
 
 impl ReferencedObjects {
+    pub(super) const fn new(surroundings: Option<Arc<EntrySurroundings>>) -> Self {
+        Self {
+            deployed: BTreeMap::new(),
+            surroundings,
+        }
+    }
+
     pub(crate) fn may_hold(object: &Node) -> bool {
         matches!(
             (api_group(object), object.text("kind")),
@@ -60,13 +85,18 @@ impl ReferencedObjects {
 
     /// The first definition stays.
     pub(crate) fn add(&mut self, object: Node) {
-        self.0.entry(DeployedName::of(&object)).or_insert(object);
+        self.deployed.entry(DeployedName::of(&object)).or_insert(object);
     }
 
     pub(super) fn get(&self, name: &DeployedName) -> Option<&Node> {
-        self.0.get(name).or_else(|| {
+        self.get_deployed(name)
+            .or_else(|| self.surroundings.as_ref()?.find_only(&name.kind, &name.name))
+    }
+
+    pub(super) fn get_deployed(&self, name: &DeployedName) -> Option<&Node> {
+        self.deployed.get(name).or_else(|| {
             // An object without a namespace may be applied to any.
-            self.0.get(&DeployedName {
+            self.deployed.get(&DeployedName {
                 namespace: String::new(),
                 ..name.clone()
             })
@@ -84,7 +114,7 @@ impl ReferencedObjects {
             name: String::new(),
         };
         let mut generators = self
-            .0
+            .deployed
             .range(&first..)
             .take_while(|(own, _)| own.kind == first.kind && own.namespace == first.namespace);
         generators.find_map(|(_, generator)| {

@@ -37,6 +37,7 @@ pub(crate) enum ChartLocation {
     Remote(RemoteChart),
 }
 
+#[derive(Clone)]
 pub(crate) enum ValuesLayer {
     /// A file of the repository, relative to `directory`.
     File { directory: PathBuf, written: String },
@@ -55,6 +56,7 @@ impl ValuesLayer {
     }
 }
 
+#[derive(Clone)]
 pub(crate) struct ChartRelease {
     pub chart: ChartLocation,
     /// Defaults to the name of the chart.

@@ -2,19 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
-use std::ops::Bound;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
 
 use super::chart_directory::ChartDirectory;
+use super::manifest::ManifestFile;
+use super::remotes::read_remotes;
+use super::revision::{FormerFiles, PathType, RevisionFiles};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::yaml::{self, SyntaxKind};
 use crate::document::{Node, Source, Span, text};
 use crate::env::paths;
-
-const MAX_FILE_BYTES: u64 = 16 << 20;
-
-/// The earlier contents of changed files by their absolute paths; `None` for a file that did not exist.
-pub(crate) type FormerFiles = BTreeMap<PathBuf, Option<Vec<u8>>>;
 
 /// The error is the finding that stops the build.
 pub(crate) type BuildResult<T> = Result<T, Box<Diagnostic>>;
@@ -53,29 +51,70 @@ pub(crate) struct BuildRepository {
     pub charts: ChartDirectory,
     /// The plugins of Argo CD that the files define, once an Application has named one.
     pub plugins: Option<BTreeMap<String, Option<Span>>>,
-    /// Whether an overlay without an entry is built without its remote parts, even if `charts` is not given.
+    /// Whether an overlay or a chart is built without its remote parts, even if `charts` is not given.
     pub accepts_gaps: bool,
+    /// The path of each source.
+    paths: Vec<PathBuf>,
     indices: BTreeMap<PathBuf, u32>,
-    former: FormerFiles,
+    manifests: BTreeMap<u32, Arc<ManifestFile>>,
+    remotes: OnceLock<BTreeSet<String>>,
+    files: RevisionFiles,
 }
 
 impl BuildRepository {
+    /// Opens the checkout around the first of the `roots`.
     pub(crate) fn new(roots: &[PathBuf], sources: &[Source], former: FormerFiles) -> Self {
-        let top = find_top(roots);
+        let paths = Vec::from_iter(sources.iter().map(|source| paths::normalize(Path::new(&source.name))));
         Self {
-            real_top: top.canonicalize().unwrap_or_else(|_| top.clone()),
-            top,
             sources: sources.to_vec(),
-            indices: sources
-                .iter()
-                .map(|source| paths::normalize(Path::new(&source.name)))
-                .zip(0..)
-                .collect(),
+            indices: paths.iter().cloned().zip(0..).collect(),
+            paths,
+            ..Self::open(&find_top(roots), former)
+        }
+    }
+
+    pub(crate) fn open(top: &Path, former: FormerFiles) -> Self {
+        Self {
+            top: top.to_path_buf(),
+            real_top: top.canonicalize().unwrap_or_else(|_| top.to_path_buf()),
+            sources: Vec::new(),
             charts: ChartDirectory::default(),
             plugins: None,
             accepts_gaps: false,
-            former,
+            paths: Vec::new(),
+            indices: BTreeMap::new(),
+            manifests: BTreeMap::new(),
+            remotes: OnceLock::new(),
+            files: RevisionFiles::new(top, former),
         }
+    }
+
+    /// Opens the checkout of which this is an earlier revision. An unchanged file keeps its index and its tree.
+    pub(crate) fn open_checkout(&self) -> Self {
+        let mut checkout = Self {
+            sources: self.sources.clone(),
+            paths: self.paths.clone(),
+            manifests: self.manifests.clone(),
+            charts: self.charts.clone(),
+            accepts_gaps: self.accepts_gaps,
+            ..Self::open(&self.top, FormerFiles::new())
+        };
+        for (path, file) in &self.indices {
+            let real = self.files.resolve(path).real;
+            if !self.files.is_changed(&real) && checkout.files.resolve(path).real == real {
+                checkout.indices.insert(path.clone(), *file);
+            }
+        }
+        checkout
+    }
+
+    /// The addresses of the git remotes of the checkout.
+    pub(super) fn remotes(&self) -> &BTreeSet<String> {
+        self.remotes.get_or_init(|| read_remotes(&self.top))
+    }
+
+    pub(crate) fn path_of(&self, file: u32) -> &Path {
+        &self.paths[file as usize]
     }
 
     pub(crate) fn may_leave_parts_out(&self) -> bool {
@@ -132,12 +171,17 @@ impl BuildRepository {
     }
 
     pub(crate) fn exists(&self, path: &Path) -> bool {
-        self.is_file(path) || self.is_directory(path)
+        self.files.resolve(path).kind != PathType::Other
+    }
+
+    /// The file or directory behind a path; `None` if it is missing, or lies outside the repository.
+    pub(crate) fn follow_links(&self, path: &Path) -> Option<PathBuf> {
+        self.exists(path).then(|| self.confine(path, Span::default()).ok())?
     }
 
     /// Resolves the links in a path that must stay inside. `.git` is outside, because CI keeps its token there.
     pub(crate) fn confine(&self, path: &Path, at: Span) -> BuildResult<PathBuf> {
-        let real = real_path(path);
+        let real = self.files.resolve(path).real;
         let is_git = |below: &Path| below.iter().any(|part| part.eq_ignore_ascii_case(".git"));
         match real.strip_prefix(&self.real_top) {
             Ok(below) if path.starts_with(&self.top) && !is_git(below) => Ok(self.top.join(below)),
@@ -149,46 +193,15 @@ impl BuildRepository {
     }
 
     pub(crate) fn is_file(&self, path: &Path) -> bool {
-        // Resolving links is the main cost of a walk.
-        if self.former.is_empty() {
-            return path.is_file();
-        }
-        self.former
-            .get(&real_path(path))
-            .map_or_else(|| path.is_file(), Option::is_some)
+        self.files.resolve(path).kind == PathType::File
     }
 
     pub(crate) fn is_directory(&self, path: &Path) -> bool {
-        if self.former.is_empty() {
-            return path.is_dir();
-        }
-        let real = real_path(path);
-        let next = self
-            .former
-            .range::<Path, _>((Bound::Excluded(&*real), Bound::Unbounded))
-            .next();
-        if !next.is_some_and(|(changed, _)| changed.starts_with(&real)) {
-            return path.is_dir();
-        }
-        // A directory that holds only new files did not exist. A link is not followed, because it may form a loop.
-        let mut children = self.list(path).into_iter().map(|name| path.join(name));
-        children.any(|child| child.is_symlink() || self.exists(&child))
+        self.files.resolve(path).kind == PathType::Directory
     }
 
     pub(crate) fn list(&self, directory: &Path) -> BTreeSet<OsString> {
-        let real = real_path(directory);
-        let former = self
-            .former
-            .range(real.clone()..)
-            .map_while(|(path, _)| path.strip_prefix(&real).ok());
-        let present = std::fs::read_dir(directory)
-            .into_iter()
-            .flatten()
-            .flatten()
-            .map(|entry| entry.file_name());
-        present
-            .chain(former.filter_map(|below| below.iter().next()).map(OsString::from))
-            .collect()
+        self.files.list(&self.files.resolve(directory).real)
     }
 
     /// Reads a file, and returns its source index with its bytes.
@@ -197,25 +210,55 @@ impl BuildRepository {
         Ok((self.add_source(path, &bytes), bytes))
     }
 
-    /// Reads a text without adding it to the sources.
-    pub(crate) fn peek(&self, path: &Path) -> Option<Source> {
-        let bytes = self.read_bytes(path, Span::default()).ok()?;
-        Some(Source::new(display_name(path), text::decode(bytes).ok()?))
+    /// Reads a file without adding it to the sources.
+    pub(crate) fn peek_bytes(&self, path: &Path) -> Option<Vec<u8>> {
+        self.read_bytes(path, Span::default()).ok()
+    }
+
+    /// Reads a text without adding it to the sources. A byte that is not UTF-8 is replaced.
+    pub(crate) fn peek_text(&self, path: &Path) -> Option<String> {
+        let text = text::decode(self.peek_bytes(path)?).unwrap_or_else(|broken| broken.text);
+        (!text.contains('\0')).then_some(text)
+    }
+
+    /// Parses a file once, however many builds and revisions read it.
+    pub(crate) fn manifest(&mut self, path: &Path) -> Arc<ManifestFile> {
+        let file = self.source_index(path);
+        if let Some(known) = self.manifests.get(&file) {
+            return Arc::clone(known);
+        }
+
+        // A file that cannot be decoded has an empty source, although most of its text may be readable.
+        let source = &self.sources[file as usize];
+        let mut is_text = !source.text.contains('\0');
+        if source.text.is_empty() {
+            let text = self.peek_text(path);
+            is_text = text.is_some();
+            self.sources[file as usize] = Source::new(&source.name, text.unwrap_or_default());
+        }
+        let manifest = Arc::new(if is_text {
+            ManifestFile::parse(&self.sources[file as usize], file)
+        } else {
+            ManifestFile::unreadable(file)
+        });
+        self.manifests.insert(file, Arc::clone(&manifest));
+        manifest
+    }
+
+    /// Like [`Self::manifest`], but leaves the sources alone. The spans of a file that no build has read are void.
+    pub(crate) fn peek_manifest(&self, path: &Path) -> Arc<ManifestFile> {
+        if let Some(known) = self.indices.get(path).and_then(|file| self.manifests.get(file)) {
+            return Arc::clone(known);
+        }
+        Arc::new(match self.peek_text(path) {
+            Some(text) => ManifestFile::parse(&Source::new(display_name(path), text), 0),
+            None => ManifestFile::unreadable(0),
+        })
     }
 
     fn read_bytes(&self, path: &Path, at: Span) -> BuildResult<Vec<u8>> {
         self.confine(path, at)?;
-        let bytes = match self.former.get(&real_path(path)) {
-            Some(former) => former.clone(),
-            None if path
-                .metadata()
-                .is_ok_and(|file| file.is_file() && file.len() <= MAX_FILE_BYTES) =>
-            {
-                std::fs::read(path).ok()
-            }
-            None => None,
-        };
-        bytes.ok_or_else(|| {
+        self.files.read(path).ok_or_else(|| {
             let title = format!("the build cannot read `{}`", display_name(path));
             failed(at, title, "name a readable file of at most 16 MiB")
         })
@@ -227,8 +270,11 @@ impl BuildRepository {
 
     /// The index of a file. One that cannot be read gets an empty source for its error to point at.
     pub(crate) fn source_index(&mut self, path: &Path) -> u32 {
-        self.read(path, Span::default())
-            .map_or_else(|_| self.add_source(path, &[]), |(file, _)| file)
+        if let Some(file) = self.indices.get(path) {
+            return *file;
+        }
+        let bytes = self.peek_bytes(path).unwrap_or_default();
+        self.add_source(path, &bytes)
     }
 
     fn add_source(&mut self, path: &Path, bytes: &[u8]) -> u32 {
@@ -237,6 +283,7 @@ impl BuildRepository {
                 display_name(path),
                 text::decode(bytes.to_vec()).unwrap_or_default(),
             ));
+            self.paths.push(path.to_path_buf());
             self.sources.len() as u32 - 1
         })
     }
@@ -264,20 +311,6 @@ impl BuildRepository {
 
 pub(crate) fn display_name(path: &Path) -> String {
     paths::with_slashes(&paths::relative_to_cwd(path))
-}
-
-/// Resolves the links in the part of a path that exists.
-fn real_path(path: &Path) -> PathBuf {
-    let resolve = |part: &Path| {
-        Some(
-            part.canonicalize()
-                .ok()?
-                .iter()
-                .chain(path.strip_prefix(part).ok()?)
-                .collect(),
-        )
-    };
-    path.ancestors().find_map(resolve).unwrap_or_else(|| path.to_path_buf())
 }
 
 /// The checkout around the first named path. Without git, the working directory or that path takes its place.

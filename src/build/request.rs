@@ -65,9 +65,20 @@ pub(super) struct DeployerContext<'a> {
     pub roots: &'a SourceRoots,
     pub referenced: &'a ReferencedObjects,
     pub record: BuildRecord,
+    /// Whether objects that may differ from those in the cluster are better than no objects.
+    pub is_lenient: bool,
 }
 
 impl DeployerContext<'_> {
+    /// Records a gap after which the files can still be read. Unless the reader is lenient, the gap ends the build.
+    pub(super) fn go_on_after(&mut self, gap: Box<BuildGap>) -> GapResult<()> {
+        if !self.is_lenient {
+            return Err(gap);
+        }
+        self.record.gaps.push(*gap);
+        Ok(())
+    }
+
     /// The directory that a deployer's path names below the root of its source.
     pub(super) fn resolve_directory(&self, root: &Path, written: &str, at: Span) -> GapResult<PathBuf> {
         if !self.repository.is_missing(root, written) {
@@ -77,6 +88,9 @@ impl DeployerContext<'_> {
             }
         }
         let cause = format!("the directory `{}` does not exist", written.escape_debug());
-        Err(BuildGap::new(GapReason::Source, at, cause, GapReason::Source.next_step()).into())
+        Err(Box::new(BuildGap {
+            hides_any_path: written.contains(['$', '{']) || written.contains(PREFIX),
+            ..BuildGap::new(GapReason::Source, at, cause, GapReason::Source.next_step())
+        }))
     }
 }

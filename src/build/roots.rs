@@ -8,14 +8,13 @@ use super::references::DeployedName;
 use super::repository::BuildRepository;
 use crate::diagnostics::gap::GapReason;
 use crate::document::Span;
-use crate::document::url::UrlParts;
 
 /// The place from which a deployer takes its files.
 #[derive(Clone)]
 pub(super) struct SyncSource {
     /// Flux's source object.
     pub object: Option<DeployedName>,
-    /// The result of [`repository_address`]; `None` if the object is not in the files, or is a bucket.
+    /// The result of `repository_address`; `None` if the object is not in the files, or is a bucket.
     pub address: Option<String>,
     pub is_git: bool,
     pub revision: Option<String>,
@@ -50,6 +49,8 @@ pub(super) struct SyncPath {
 pub(super) struct SourceRoots {
     top: PathBuf,
     remotes: BTreeSet<String>,
+    /// Whether the files name this repository by a remote. Any other Git URL is then another repository.
+    pub names_remote: bool,
     /// The sources that are no git remote, by each of their names.
     inferred: BTreeMap<String, PathBuf>,
 }
@@ -58,7 +59,8 @@ impl SourceRoots {
     pub(super) fn new(repository: &BuildRepository) -> Self {
         Self {
             top: repository.top.clone(),
-            remotes: read_remotes(&repository.top),
+            remotes: repository.remotes().clone(),
+            names_remote: false,
             inferred: BTreeMap::new(),
         }
     }
@@ -68,13 +70,12 @@ impl SourceRoots {
             .extend(source.names().map(|name| (name, root.to_path_buf())));
     }
 
-    /// Adds the sources of the entry's own deployers whose paths exist: a mirror, or an artifact of a subdirectory.
+    /// Adds the sources whose paths exist at or above `entry`: a mirror, or an artifact of a subdirectory.
     pub(super) fn infer(&mut self, repository: &BuildRepository, entry: &Path, uses: &[SyncPath]) {
-        // An entry that names this repository by its remote means another repository by any other Git URL.
-        let names_remote = uses.iter().any(|used| self.is_remote(&used.source));
+        self.names_remote |= uses.iter().any(|used| self.is_remote(&used.source));
         let mut by_source: BTreeMap<String, Vec<&SyncPath>> = BTreeMap::new();
         for used in uses {
-            if !(names_remote && used.source.is_git && used.source.address.is_some()) {
+            if !(self.names_remote && used.source.is_git && used.source.address.is_some()) {
                 by_source.entry(used.source.label()).or_default().push(used);
             }
         }
@@ -131,49 +132,4 @@ fn exists_below(repository: &BuildRepository, root: &Path, written: &str) -> boo
     repository
         .resolve(root, written, Span::default())
         .is_ok_and(|path| path != root && path.starts_with(root))
-}
-
-/// The host and path of a repository, which are the same for its HTTPS and SSH addresses. Credentials are left out.
-pub(crate) fn repository_address(url: &str) -> String {
-    let parts = UrlParts::split(url.trim());
-    let rest = parts.rest.split(['?', '#']).next().unwrap_or_default();
-    let rest = rest.rsplit('@').next().unwrap_or_default();
-    let separators: &[char] = if parts.scheme.is_some() { &['/'] } else { &['/', ':'] };
-    let (authority, path) = rest.split_once(separators).unwrap_or((rest, ""));
-    let host = authority
-        .split(':')
-        .next()
-        .unwrap_or_default()
-        .trim_start_matches("ssh.");
-    format!("{host}/{}", path.trim_matches('/').trim_end_matches(".git")).to_lowercase()
-}
-
-/// Reads the configuration itself, because CI images often lack git, or git refuses a checkout of another user.
-pub(crate) fn read_remotes(top: &Path) -> BTreeSet<String> {
-    let read = |path: &Path| path.is_file().then(|| std::fs::read_to_string(path).ok()).flatten();
-    let mut directory = top.join(".git");
-    // A worktree and a submodule have a file that names the real directory.
-    if let Some(link) = read(&directory) {
-        directory = top.join(link.trim_start_matches("gitdir:").trim());
-    }
-    if let Some(common) = read(&directory.join("commondir")) {
-        directory.push(common.trim());
-    }
-    let mut remotes = BTreeSet::new();
-    let mut is_in_remote = false;
-    for line in read(&directory.join("config"))
-        .unwrap_or_default()
-        .lines()
-        .map(str::trim)
-    {
-        if line.starts_with('[') {
-            is_in_remote = line.starts_with("[remote ");
-        } else if let Some((key, url)) = line.split_once('=')
-            && is_in_remote
-            && matches!(key.trim(), "url" | "pushurl")
-        {
-            remotes.insert(repository_address(url.trim().trim_matches('"')));
-        }
-    }
-    remotes
 }

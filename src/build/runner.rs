@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use super::job::BuildJob;
 use super::printed::{BuildTrace, ProgramOutput};
 use super::program::{BuildProgram, BuildRunError, InputDigest, MAX_OUTPUT_MIB};
-use super::record::BuildError;
+use super::record::{BuildError, BuildGap};
 use super::repository::{BuildRepository, failed};
 use super::secrets::{self, SecretMask};
 use super::stable::{mask_random, may_be_random};
@@ -20,7 +20,32 @@ pub(crate) enum JobError {
     TooLate,
 }
 
+/// What makes the objects of a build.
+pub(crate) enum BuildEngine {
+    /// Kustomize and Helm. A build that fails has no objects.
+    Programs,
+    /// No program runs, and no chart is rendered.
+    BuiltIn,
+    /// The built-in engine takes over each build that fails, and the builds with these labels. Each label comes with the
+    /// gap that gives the reason.
+    ProgramsOrBuiltIn(BTreeMap<String, BuildGap>),
+}
+
+impl BuildEngine {
+    pub(crate) const fn runs_programs(&self) -> bool {
+        !matches!(self, Self::BuiltIn)
+    }
+
+    /// Whether objects that may differ from those in the cluster are better than no objects.
+    pub(super) const fn is_lenient(&self) -> bool {
+        !matches!(self, Self::Programs)
+    }
+}
+
 pub(crate) struct BuildRunner {
+    pub engine: BuildEngine,
+    /// Whether a variable without a known value stays as it is written. Otherwise it becomes a placeholder.
+    pub keeps_unknown_variables: bool,
     /// The limit of one build.
     pub(super) timeout: Duration,
     kustomize: OnceLock<Result<BuildProgram, BuildError>>,
@@ -31,10 +56,20 @@ pub(crate) struct BuildRunner {
 impl BuildRunner {
     pub(crate) fn new(seconds: u64) -> Self {
         Self {
+            engine: BuildEngine::Programs,
+            keeps_unknown_variables: false,
             timeout: Duration::from_secs(seconds),
             kustomize: OnceLock::new(),
             helm: OnceLock::new(),
             outputs: Mutex::default(),
+        }
+    }
+
+    /// It has no time limit, because no program runs.
+    pub(crate) fn built_in() -> Self {
+        Self {
+            engine: BuildEngine::BuiltIn,
+            ..Self::new(u64::MAX)
         }
     }
 

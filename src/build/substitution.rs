@@ -1,7 +1,6 @@
 //! Substitutes the variables of Flux's `postBuild`. They never come from the environment of the process.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 
 use super::deployer::FoundDeployer;
 use super::nodes::{scalars, span_at};
@@ -39,6 +38,8 @@ struct OutputTooLarge;
 struct VariableExpander {
     /// `None` for a value that is encrypted, or that must stay out of reports.
     values: BTreeMap<String, Option<String>>,
+    /// The places of the values. They are known only with `keeps_unknown`, and then stand for the fields that use them.
+    places: BTreeMap<String, Span>,
     /// The last source that is not in the files.
     unread: Option<DeployedName>,
     /// The doubts about the current object, each with the name of its variable.
@@ -48,74 +49,60 @@ struct VariableExpander {
     keeps_unknown: bool,
 }
 
-/// Substitutes in the text of each object and parses it again, so that a variable may become a number or a list.
+/// Where the variables of a build come from.
+pub(super) struct VariableSources<'a> {
+    pub deployer: &'a FoundDeployer,
+    pub referenced: &'a ReferencedObjects,
+    /// Whether a variable without a value or a default stays as it is written. No Secret is read then.
+    pub keeps_unknown: bool,
+}
+
+/// Substitutes in each object that Flux does not exempt.
 pub(super) fn substitute(
     traced: &mut TracedObjects,
-    deployer: &FoundDeployer,
-    referenced: &ReferencedObjects,
+    variables: &VariableSources<'_>,
     sources: &[Source],
     record: &mut BuildRecord,
 ) -> BuildResult<()> {
-    let mut expander = VariableExpander::new(deployer, referenced, &traced.objects, record);
+    let spec = variables.deployer.spec();
+    let mut expander = VariableExpander::new(variables, &traced.objects, record);
     let has_variables = !expander.values.is_empty()
         || expander.unread.is_some()
-        || deployer.spec().text("postBuild.substituteStrategy") == "Always";
-    let Some(printed) = traced.printed.as_ref().filter(|_| has_variables) else {
+        || spec.text("postBuild.substituteStrategy") == "Always";
+    if !has_variables {
         return Ok(());
-    };
-    for object in traced
-        .objects
-        .iter_mut()
-        .filter(|object| !is_exempt_from_substitution(object))
-    {
-        let text = printed.document_text(object);
-        if !text.contains('$') {
+    }
+
+    let printed = traced.printed.as_ref();
+    let source_span = |span: Span| printed.map_or(span, |printed| printed.source_span(sources, span));
+    for object in &mut traced.objects {
+        let text = printed.map(|printed| printed.document_text(object));
+        let is_affected = text.map_or_else(|| has_variable(object), |text| text.contains('$'));
+        if !is_affected || is_exempt_from_substitution(object) {
             continue;
         }
-        let mut expanded = String::new();
-        expander.expand(text, 0, &mut expanded).map_err(|OutputTooLarge| {
-            let title = format!("the objects grow to more than {MAX_OUTPUT_MIB} MiB during substitution");
-            failed(
-                span_at(deployer.spec(), "postBuild"),
-                title,
-                "shorten the values, or split the build",
-            )
-        })?;
+
+        let expanded = expander.expand_object(object, text);
         let uses = find_uses(object);
         for (name, doubt) in std::mem::take(&mut expander.doubts) {
             let used_at = uses.get(name.as_str()).map_or(object.span, |value| value.span);
-            expander.record_doubt(&name, doubt, printed.source_span(sources, used_at), record);
+            expander.record_doubt(&name, doubt, source_span(used_at), record);
         }
-        let parsed = parse_objects(&Source::new("substituted", expanded), 0).unwrap_or_default();
-        let Ok([mut substituted]) = <[Node; 1]>::try_from(parsed) else {
-            return Err(failed(
-                printed.source_span(sources, object.span),
-                "this object is not valid YAML after Flux has substituted its variables",
-                "correct the values, or write `$${NAME}` for a text that is no variable of Flux",
-            ));
+        *object = match expanded {
+            Ok(Some(expanded)) => expanded,
+            Ok(None) => {
+                let title = "this object is not valid YAML after Flux has substituted its variables";
+                let fix = "correct the values, or write `$${NAME}` for a text that is no variable of Flux";
+                return Err(failed(source_span(object.span), title, fix));
+            }
+            Err(OutputTooLarge) => {
+                let title = format!("the objects grow to more than {MAX_OUTPUT_MIB} MiB during substitution");
+                let fix = "shorten the values, or split the build";
+                return Err(failed(span_at(spec, "postBuild"), title, fix));
+            }
         };
-        copy_spans(object, &mut substituted);
-        *object = substituted;
     }
     Ok(())
-}
-
-/// Substitutes in objects that were not built, and leaves unknown variables as they are. `None` if they grow too large.
-pub(crate) fn substitute_known<'a>(
-    objects: impl Iterator<Item = &'a mut Rc<Node>>,
-    variables: &BTreeMap<&str, &Node>,
-) -> Option<()> {
-    let values = variables
-        .iter()
-        .map(|(name, value)| ((*name).to_owned(), Some(value.text("").replace('\n', ""))));
-    let mut expander = VariableExpander {
-        values: values.collect(),
-        keeps_unknown: true,
-        ..VariableExpander::default()
-    };
-    objects
-        .filter(|object| !is_exempt_from_substitution(object) && has_variable(object))
-        .try_for_each(|object| expander.expand_tree(Rc::make_mut(object), variables).ok())
 }
 
 fn has_variable(node: &Node) -> bool {
@@ -156,16 +143,29 @@ fn copy_spans(original: &Node, changed: &mut Node) {
 
 impl VariableExpander {
     /// A source may be among the deployer's `own` objects: it is applied by hand once, and by the deployer afterwards.
-    fn new(deployer: &FoundDeployer, referenced: &ReferencedObjects, own: &[Node], record: &mut BuildRecord) -> Self {
-        let mut expander = Self::default();
+    fn new(variables: &VariableSources<'_>, own: &[Node], record: &mut BuildRecord) -> Self {
+        let VariableSources {
+            deployer,
+            referenced,
+            keeps_unknown,
+        } = *variables;
+        let mut expander = Self {
+            keeps_unknown,
+            ..Self::default()
+        };
         let post_build = deployer.spec().child("postBuild");
         for reference in post_build.child("substituteFrom").items() {
             let name = DeployedName::from_reference(reference, &deployer.object);
-            let deployed = referenced.get(&name);
+            let is_deployed = referenced.get_deployed(&name).is_some();
+            let in_build = own
+                .iter()
+                .find(|object| !is_deployed && DeployedName::of(*object) == name);
+            let elsewhere = referenced.get(&name).filter(|_| in_build.is_none());
             record
                 .used
-                .extend(deployed.into_iter().flat_map(scalars).map(|value| value.span.file));
-            if let Some(source) = deployed.or_else(|| own.iter().find(|object| DeployedName::of(object) == name)) {
+                .extend(elsewhere.into_iter().flat_map(scalars).map(|value| value.span.file));
+            let is_readable = !keeps_unknown || name.kind != "Secret";
+            if let Some(source) = elsewhere.or(in_build).filter(|_| is_readable) {
                 expander.add_source(source);
                 continue;
             }
@@ -179,9 +179,7 @@ impl VariableExpander {
             expander.unread = Some(name);
         }
         for (name, value) in post_build.child("substitute").entries() {
-            expander
-                .values
-                .insert(name.to_owned(), Some(value.text("").replace('\n', "")));
+            expander.add_value(name, Some(value));
         }
         expander
     }
@@ -189,31 +187,54 @@ impl VariableExpander {
     fn add_source(&mut self, source: &Node) {
         let is_secret = source.text("kind") == "Secret";
         for (name, value) in read_data(source) {
-            let text = value.map(|value| value.text("").replace('\n', ""));
             // A value that reports would mask never enters an object, so no name or hash can be derived from it.
-            let shown = text.filter(|text| !is_secret || text.len() < MIN_SECRET_BYTES);
-            self.values.insert(name.to_owned(), shown);
+            let shown = value.filter(|value| !is_secret || value.text("").len() < MIN_SECRET_BYTES);
+            self.add_value(name, shown.as_ref());
         }
     }
 
-    fn expand_tree(&mut self, node: &mut Node, variables: &BTreeMap<&str, &Node>) -> Result<(), OutputTooLarge> {
+    fn add_value(&mut self, name: &str, value: Option<&Node>) {
+        let text = value.map(|value| value.text("").replace('\n', ""));
+        self.values.insert(name.to_owned(), text);
+        if let Some(value) = value.filter(|_| self.keeps_unknown) {
+            self.places.insert(name.to_owned(), value.span);
+        }
+    }
+
+    /// Like Flux, substitutes in the `text` that Kustomize printed and parses it again, so that a variable may become a
+    /// number or a list. Without a text, it substitutes in each value. `None` if the result is not valid YAML.
+    fn expand_object(&mut self, object: &Node, text: Option<&str>) -> Result<Option<Node>, OutputTooLarge> {
+        let Some(text) = text else {
+            let mut expanded = object.clone();
+            self.expand_tree(&mut expanded)?;
+            return Ok(Some(expanded));
+        };
+        let mut expanded = String::new();
+        self.expand(text, 0, &mut expanded)?;
+        let parsed = parse_objects(&Source::new("substituted", expanded), 0).unwrap_or_default();
+        let Ok([mut substituted]) = <[Node; 1]>::try_from(parsed) else {
+            return Ok(None);
+        };
+        copy_spans(object, &mut substituted);
+        Ok(Some(substituted))
+    }
+
+    fn expand_tree(&mut self, node: &mut Node) -> Result<(), OutputTooLarge> {
         let scalar = match &mut node.kind {
-            NodeKind::List(items) => return items.iter_mut().try_for_each(|item| self.expand_tree(item, variables)),
+            NodeKind::List(items) => return items.iter_mut().try_for_each(|item| self.expand_tree(item)),
             NodeKind::Map(entries) => {
                 return entries
                     .iter_mut()
-                    .try_for_each(|entry| self.expand_tree(&mut entry.value, variables));
+                    .try_for_each(|entry| self.expand_tree(&mut entry.value));
             }
             NodeKind::Scalar(scalar) => scalar,
         };
         let Some((before, expression)) = scalar.text.split_once("${") else {
             return Ok(());
         };
-        if let Some(value) = variables
-            .get(split_name(expression).0)
-            .filter(|_| !scalar.text.contains('\n'))
-        {
-            node.span = value.span;
+        let place = self.places.get(split_name(expression).0);
+        if let Some(place) = place.filter(|_| !scalar.text.contains('\n')) {
+            node.span = *place;
         }
         // Kustomize drops the quotes around a variable, so its value may become a number.
         scalar.plain |= before.is_empty();

@@ -25,27 +25,6 @@ pub(super) fn list_sync_paths(deployer: &FoundDeployer, referenced: &ReferencedO
     }
 }
 
-/// What the fields of a deployer say about its files and its destination, without a build.
-#[derive(Clone)]
-pub(crate) struct DeployerTarget {
-    pub paths: Vec<String>,
-    pub namespace: Option<String>,
-    pub cluster: Option<String>,
-}
-
-impl DeployerTarget {
-    pub(crate) fn of(object: &Node) -> Option<Self> {
-        DeployerType::of(object)?;
-        let deployer = FoundDeployer::new(object.clone(), None, 1)?;
-        let uses = list_sync_paths(&deployer, &ReferencedObjects::default());
-        Some(Self {
-            paths: uses.into_iter().map(|used| used.path).collect(),
-            namespace: deployer.target_namespace().map(str::to_owned),
-            cluster: deployer.target_cluster(),
-        })
-    }
-}
-
 /// The builds of a deployer, and what their translation read, assumed and left out.
 pub(super) struct TranslatedDeployer {
     pub requests: Vec<GapResult<BuildRequest>>,
@@ -57,14 +36,16 @@ pub(super) fn translate(
     roots: &SourceRoots,
     referenced: &ReferencedObjects,
     deployer: &FoundDeployer,
+    is_lenient: bool,
 ) -> TranslatedDeployer {
     let mut context = DeployerContext {
         repository,
         roots,
         referenced,
         record: BuildRecord::default(),
+        is_lenient,
     };
-    let requests = match deployer.kind {
+    let mut requests = match deployer.kind {
         DeployerType::Kustomization => vec![flux::translate_kustomization(&mut context, deployer)],
         DeployerType::HelmRelease => vec![flux::translate_release(&mut context, deployer)],
         DeployerType::Application => argo::translate_application(&mut context, deployer),
@@ -74,6 +55,12 @@ pub(super) fn translate(
             "the templates of a ResourceSet",
         ))],
     };
+    if matches!(deployer.kind, DeployerType::ApplicationSet | DeployerType::ResourceSet) {
+        for gap in requests.iter_mut().filter_map(|request| request.as_mut().err()) {
+            gap.hides_any_path = true;
+        }
+    }
+
     let mut record = context.record;
     record
         .used
@@ -113,7 +100,7 @@ pub(crate) fn find_lone_release(
     {
         roots.add(&first.source, &repository.top);
     }
-    let requests = translate(repository, &roots, referenced, &deployer).requests;
+    let requests = translate(repository, &roots, referenced, &deployer, false).requests;
     let Ok([Ok(BuildRequest::Chart { release, .. })]) = <[_; 1]>::try_from(requests) else {
         return None;
     };

@@ -10,6 +10,7 @@ pub(crate) mod data_hints;
 pub(crate) mod deployers;
 pub(crate) mod external_dns;
 pub(crate) mod fields;
+pub(crate) mod id;
 pub(crate) mod kinds;
 pub(crate) mod lists;
 pub(crate) mod node_selection;

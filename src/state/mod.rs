@@ -9,7 +9,6 @@ pub(crate) mod layout;
 #[cfg(feature = "live")]
 pub mod live;
 pub mod merge;
-mod object;
 mod recognise;
 pub(crate) mod running;
 pub mod since;
@@ -24,9 +23,12 @@ use std::path::{Path, PathBuf};
 use anyhow::anyhow;
 use serde_json::Value;
 
+/// The field manager that hagen's objects are applied with.
+pub const HAGEN: &str = "hagen";
+
+pub use crate::kubernetes::id::ObjectId;
 pub use crate::write::LockedFile;
 pub use layout::{Layout, Member};
-pub use object::{HAGEN, ObjectId};
 pub use tree::{Tree, TreeOwner, Written};
 pub use wanted::{Cluster, LiveKind, QueryOptions, Server, Wanted, Zone};
 

@@ -18,7 +18,7 @@ use crate::document::Source;
 use crate::scan::coverage::KUSTOMIZATION_NAMES;
 
 /// Builds an entry for every cluster to which it deploys.
-pub(crate) fn expand_clusters(
+pub(super) fn expand_clusters(
     repository: &mut BuildRepository,
     runner: &BuildRunner,
     path: &Path,
@@ -26,8 +26,8 @@ pub(crate) fn expand_clusters(
 ) -> ExpandedEntry {
     let entry = BuildEntry {
         paths: vec![path.to_path_buf()],
-        values: Vec::new(),
         clusters: ClusterChoice::All,
+        ..BuildEntry::default()
     };
     expand_entry(repository, runner, &entry, &mut |step| {
         progress.show(step.finished, step.known);
@@ -52,6 +52,7 @@ impl BuildResults {
     /// Entries must be added before any other build.
     pub(super) fn add_entry(&mut self, path: &Path, mut read: ExpandedEntry, sources: &[Source], excluded: &Excluded) {
         let entry = display_name(path);
+        read.write_outputs();
         let doubted = find_doubted_releases(&read);
         let unbuilt = find_unbuilt_files(&read, sources);
         inherit_settings(&mut read.outputs);
@@ -106,7 +107,7 @@ impl BuildResults {
 }
 
 /// Clusters often give their deployers the same names.
-pub(crate) fn label_in_entry(label: &str, entry: &str) -> String {
+fn label_in_entry(label: &str, entry: &str) -> String {
     if Path::new(label).starts_with(entry) {
         label.to_owned()
     } else {

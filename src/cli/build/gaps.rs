@@ -29,8 +29,8 @@ impl BuildResults {
         added.extend(self.gaps.iter().map(to_coverage_gap));
         added.extend(self.environment_gaps.iter().cloned());
         let others = &self.outputs[count_entry_outputs(&self.environments)..];
-        for output in others.iter().filter(|output| !output.files.files.is_empty()) {
-            let open = find_gaps(&output.files)
+        for output in others.iter().filter(|output| !output.files().files.is_empty()) {
+            let open = find_gaps(output.files())
                 .into_iter()
                 .filter(|gap| !is_installed(gap, &output.installed));
             added.extend(open.map(|gap| CoverageGap {
@@ -57,7 +57,7 @@ impl BuildResults {
         let outputs = || self.outputs.iter().filter(|output| !output.used.is_disjoint(&files));
         let read: BTreeSet<u32> = outputs().flat_map(|output| &output.used).copied().collect();
         // A variable is listed only at its first use, which may be in another build.
-        let lacks_values = outputs().any(|output| has_placeholder(&output.files.sources[0].text));
+        let lacks_values = outputs().any(|output| has_placeholder(&output.files().sources[0].text));
         let is_touched = |gap: &&BuildGap| {
             if gap.used.is_empty() {
                 read.contains(&gap.span.file) || lacks_values && gap.reason == GapReason::Value

@@ -30,7 +30,7 @@ pub(super) fn group_builds(outputs: &[BuildOutput], of_entries: usize) -> BuildG
     let mut environments: Vec<(&str, BTreeSet<u32>, Vec<usize>)> = Vec::new();
     for (at, output) in outputs.iter().enumerate() {
         let name = output
-            .files
+            .files()
             .sources
             .first()
             .and_then(|source| source.name.rsplit('/').nth(1))
@@ -65,6 +65,6 @@ pub(super) fn group_builds(outputs: &[BuildOutput], of_entries: usize) -> BuildG
 
 /// Whoever applies such a build chooses its namespace, so its neighbours are unknown.
 fn lacks_namespace(output: &BuildOutput) -> bool {
-    all_objects(&output.files)
+    all_objects(output.files())
         .any(|object| object.template().is_some() && text_at(object.node, &["metadata", "namespace"]).is_none())
 }

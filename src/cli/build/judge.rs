@@ -105,7 +105,7 @@ impl JudgedOutputs {
 
 /// The raw files without the `hidden` files, followed by one source for each member.
 fn join_outputs(raw: &FileSet, hidden: &BTreeSet<u32>, outputs: &[BuildOutput], members: &[usize]) -> FileSet {
-    let built = members.iter().flat_map(|at| outputs[*at].files.sources.iter());
+    let built = members.iter().flat_map(|at| outputs[*at].files().sources.iter());
     let texts: Vec<Source> = built.map(with_variables).collect();
     raw.with_replaced(hidden, texts.iter())
 }
@@ -120,13 +120,13 @@ fn check_joined(files: &FileSet) -> Vec<Diagnostic> {
 /// Checks an output with no other file than its `incomplete` Kustomizations.
 fn check_alone(output: &BuildOutput, incomplete: &BTreeSet<u32>, sources: &[Source]) -> Vec<Diagnostic> {
     if output.used.is_disjoint(incomplete) {
-        return rules::check_files(&output.files);
+        return rules::check_files(output.files());
     }
     let lists = output
         .used
         .intersection(incomplete)
         .map(|file| &sources[*file as usize]);
-    let mut findings = rules::check_files(&output.files.with_replaced(&BTreeSet::new(), lists));
+    let mut findings = rules::check_files(&output.files().with_replaced(&BTreeSet::new(), lists));
     findings.retain(|finding| span_of(&finding.primary.place).file == 0);
     for finding in &mut findings {
         finding.related.retain(|label| span_of(&label.place).file == 0);
@@ -148,7 +148,7 @@ fn recheck_replica_resets(findings: &mut Vec<Diagnostic>, output: &BuildOutput, 
     let sources = context
         .difference(&output.used)
         .map(|file| &raw.sources[*file as usize]);
-    let files = output.files.with_replaced(&BTreeSet::new(), sources);
+    let files = output.files().with_replaced(&BTreeSet::new(), sources);
     findings.retain(|finding| !is_reset(finding));
     findings.extend(rules::check_files(&files).into_iter().filter(is_reset));
 }
@@ -210,8 +210,8 @@ fn judge_groups(builds: &BuildsToJudge<'_>, raw: &FileSet) -> Vec<Vec<Diagnostic
 
 /// Moves the findings of one output's own set to its sources.
 pub(super) fn trace_findings(mut found: Vec<Diagnostic>, output: &BuildOutput, sources: &[Source]) -> Vec<Diagnostic> {
-    found.retain(|finding| !shows_unknown_value(finding, &output.files.sources));
-    name_subjects(&output.files, &mut found);
+    found.retain(|finding| !shows_unknown_value(finding, &output.files().sources));
+    name_subjects(output.files(), &mut found);
     for finding in &mut found {
         trace_labels(finding, sources, |_| Some(output));
     }
@@ -245,7 +245,7 @@ fn trace_labels<'a>(finding: &mut Diagnostic, sources: &[Source], output_at: imp
         let span = span_of(&label.place);
         let Some(output) = output_at(span) else { continue };
         label.place = Place::Span(output.source_span(sources, Span { file: 0, ..span }));
-        for built in output.files.sources.iter() {
+        for built in output.files().sources.iter() {
             label.text = label.text.replace(&format!(" in {}", built.name), "");
         }
     }
@@ -263,6 +263,6 @@ pub(super) fn find_incomplete_lists(gaps: &[BuildGap], sources: &[Source]) -> BT
 /// Whether a gap lies in a deployer of an output.
 fn is_in_deployer(gap: &CoverageGap, output: &BuildOutput) -> bool {
     let span = Span { file: 0, ..gap.span };
-    let mut objects = output.files.of(Kind::Kubernetes);
+    let mut objects = output.files().of(Kind::Kubernetes);
     objects.any(|object| encloses(object.span, span) && is_deployer(object))
 }

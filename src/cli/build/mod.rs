@@ -12,9 +12,9 @@ mod results;
 mod targets;
 mod unknown_values;
 
-pub(crate) use entries::{expand_clusters, label_in_entry, require_manifests};
-pub(crate) use releases::label_of_settings;
+pub(crate) use entries::require_manifests;
+pub(crate) use releases::CheckedRelease;
 pub(crate) use results::{BuildResults, is_build_failure, take_known_failures};
-pub(crate) use targets::{BuildTargets, build_all, build_roots};
+pub(crate) use targets::build_all;
 
 pub(crate) use crate::build::FormerFiles;

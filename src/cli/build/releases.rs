@@ -15,7 +15,7 @@ use crate::kubernetes::tree::ObjectTree;
 use crate::scan::FileSet;
 use crate::scan::objects::{list_at, node_at};
 
-pub(super) struct CheckedRelease {
+pub(crate) struct CheckedRelease {
     pub release: ChartRelease,
     /// The directory of a local chart, or else of the object that installs the chart.
     pub directory: PathBuf,
@@ -46,7 +46,7 @@ impl CheckedRelease {
         }
     }
 
-    pub(super) fn from_settings(settings: &ChartSettings) -> Self {
+    pub(crate) fn from_settings(settings: &ChartSettings) -> Self {
         let mut checked = Self::with_defaults(&paths::normalize(&settings.directory.join(&settings.path)));
         if !settings.values.is_empty() {
             checked.label += &format!(" with {}", settings.values.join(" + "));
@@ -102,11 +102,6 @@ impl CheckedRelease {
         };
         repository.has_read(&self.directory.join("Chart.yaml")) || self.release.values.iter().any(is_read)
     }
-}
-
-/// The label of the build of a configured chart.
-pub(crate) fn label_of_settings(settings: &ChartSettings) -> String {
-    CheckedRelease::from_settings(settings).label
 }
 
 /// Whether a value of a HelmRelease is a variable of Flux. A chart would read `replicas: ${COUNT}` as 0.

@@ -71,10 +71,10 @@ type FindingIdentity = (String, Level, Span, String);
 
 impl BuildResults {
     pub(super) fn add_output(&mut self, output: BuildOutput) {
-        self.secrets.extend(secrets::in_output(&output.files));
+        self.secrets.extend(secrets::in_output(output.files()));
         // A chart that is switched off by default has not been judged, and keeps its gap.
         self.replaced
-            .extend(output.replaced.iter().filter(|_| !output.files.files.is_empty()));
+            .extend(output.replaced.iter().filter(|_| !output.files().files.is_empty()));
         self.outputs.push(output);
     }
 
@@ -88,12 +88,14 @@ impl BuildResults {
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        let has_objects = self.outputs.iter().any(|output| !output.files.files.is_empty());
+        let has_objects = self.outputs.iter().any(|output| !output.files().files.is_empty());
         !has_objects && self.replaced.is_empty() && self.failures.is_empty() && self.gaps.is_empty()
     }
 
     pub(crate) fn labelled_outputs(&self) -> impl Iterator<Item = (&str, &FileSet)> {
-        self.outputs.iter().map(|output| (output.label.as_str(), &output.files))
+        self.outputs
+            .iter()
+            .map(|output| (output.label.as_str(), output.files()))
     }
 
     pub(crate) fn failure_count(&self) -> usize {
@@ -112,7 +114,7 @@ impl BuildResults {
     /// Names each build with `--verbose`, and returns the end of the summary line.
     pub(crate) fn summarize(&self, console: &mut Console) -> String {
         for output in &self.outputs {
-            if output.files.files.is_empty() {
+            if output.files().files.is_empty() {
                 console.note(&format!("{}: the build has no objects", output.label));
             } else {
                 console.detail(&format!("{}: built", output.label));
@@ -177,7 +179,7 @@ impl BuildResults {
         let judged = judge_outputs(&builds, raw);
         self.environment_gaps = judged.gaps;
         for (at, (output, mut findings)) in self.outputs.iter().zip(judged.findings).enumerate() {
-            let own = [run_policies(&output.files)?, output.files.problems.clone()].concat();
+            let own = [run_policies(output.files())?, output.files().problems.clone()].concat();
             findings.extend(trace_findings(own, output, &self.sources));
             for finding in &mut findings {
                 if self.doubted.contains(&at) {
@@ -190,7 +192,7 @@ impl BuildResults {
                 self.causes.entry(span).or_default().insert(at);
             }
             findings.retain(is_new);
-            merged.add_build(&output.label, findings, &secrets::object_names(&output.files));
+            merged.add_build(&output.label, findings, &secrets::object_names(output.files()));
         }
         for FailedBuild { name, problem, .. } in &self.failures {
             let mut problem = problem.clone();
@@ -233,7 +235,7 @@ impl BuildResults {
         let names: BTreeSet<&str> = self
             .outputs
             .iter()
-            .flat_map(|own| secrets::object_names(&own.files))
+            .flat_map(|own| secrets::object_names(own.files()))
             .collect();
         self.secrets
             .iter()

@@ -12,16 +12,14 @@ use super::results::{BuildResults, FailedBuild};
 use crate::build::job::CollectedJob;
 use crate::build::record::span_of;
 use crate::build::release::ValuesLayer;
-use crate::build::repository::{BuildRepository, FormerFiles, directory_of, display_name, is_refusal, start_of};
+use crate::build::repository::{BuildRepository, directory_of, display_name, is_refusal, start_of};
 use crate::build::runner::JobError;
 use crate::build::{
-    BuildGap, BuildName, BuildOutput, BuildOwner, BuildRunner, ChartDirectory, ExpandedEntry, ReferencedObjects, helm,
+    BuildGap, BuildName, BuildOutput, BuildOwner, BuildRunner, ChartDirectory, FormerFiles, ReferencedObjects, helm,
     kustomize,
 };
 use crate::cli::args::Check;
 use crate::cli::build_progress::ProgressLine;
-use crate::cli::chart_settings::ChartSettings;
-use crate::cli::excluded::Excluded;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Span};
@@ -76,44 +74,10 @@ pub(crate) fn build_all<'a>(
         }
     }
 
-    let targets = BuildTargets {
-        files,
-        excluded: &args.excluded,
-        charts: &args.charts,
-    };
-    let results = build_unreached(&mut repository, runner, &targets, results)?;
+    let results = build_unreached(&mut repository, runner, args, files, results)?;
     Ok(BuildResults {
         sources: repository.sources,
         ..results
-    })
-}
-
-/// The files in which to look for Kustomizations, charts and releases.
-pub(crate) struct BuildTargets<'a> {
-    /// The sources of the repository begin with those of this set.
-    pub files: &'a FileSet,
-    pub excluded: &'a Excluded,
-    pub charts: &'a [ChartSettings],
-}
-
-/// Builds what a check without entries builds. As in an entry, a build without output is a gap.
-pub(crate) fn build_roots(
-    repository: &mut BuildRepository,
-    runner: &BuildRunner,
-    targets: &BuildTargets<'_>,
-) -> Result<ExpandedEntry, Failure> {
-    let results = build_unreached(repository, runner, targets, BuildResults::default())?;
-    let failures = results.failures.into_iter().map(|failure| BuildGap {
-        build: Some(failure.name),
-        used: failure.used,
-        ..BuildGap::from_problem(GapReason::Failure, &failure.problem)
-    });
-    Ok(ExpandedEntry {
-        outputs: results.outputs,
-        gaps: results.gaps.into_iter().chain(failures).collect(),
-        secrets: results.secrets,
-        abandoned: results.abandoned,
-        ..ExpandedEntry::default()
     })
 }
 
@@ -121,13 +85,13 @@ pub(crate) fn build_roots(
 fn build_unreached(
     repository: &mut BuildRepository,
     runner: &BuildRunner,
-    targets: &BuildTargets<'_>,
+    args: &Check,
+    files: &FileSet,
     results: BuildResults,
 ) -> Result<BuildResults, Failure> {
-    let files = targets.files;
     let used = results.outputs.iter().flat_map(|output| &output.used);
     let mut queue = BuildQueue {
-        targets,
+        args,
         repository,
         runner,
         reached: used.chain(&results.abandoned).copied().collect(),
@@ -171,7 +135,7 @@ fn identify_failure(repository: &BuildRepository, failure: &FailedBuild) -> Stri
 }
 
 struct BuildQueue<'a> {
-    targets: &'a BuildTargets<'a>,
+    args: &'a Check,
     repository: &'a mut BuildRepository,
     runner: &'a BuildRunner,
     /// The files that an entry reads. They are not built a second time without their deployer.
@@ -185,7 +149,7 @@ struct BuildQueue<'a> {
 impl BuildQueue<'_> {
     fn build_overlays(&mut self) -> Result<(), Failure> {
         let reached = self.reached_paths();
-        let is_skipped = |path: &Path| self.targets.excluded.has(path) || reached.contains(path);
+        let is_skipped = |path: &Path| self.args.excluded.has(path) || reached.contains(path);
         for (path, file) in kustomize::find_top_level(self.repository, is_skipped) {
             let collected = kustomize::collect_overlay(self.repository, &path, file);
             let directory = display_name(directory_of(&path));
@@ -214,7 +178,7 @@ impl BuildQueue<'_> {
                 .results
                 .outputs
                 .iter()
-                .flat_map(|output| chart_sources(&output.files));
+                .flat_map(|output| chart_sources(output.files()));
             self.chart_sources = Some(index_sources(raw.chain(built)));
         }
     }
@@ -302,17 +266,18 @@ impl BuildQueue<'_> {
             let Some(parent) = parents.get(&output.label) else {
                 continue;
             };
-            for object in release_objects(&output.files) {
+            let mut installed = Vec::new();
+            for object in release_objects(output.files()) {
                 let sources = self.chart_sources.as_ref();
-                let Some(mut release) = CheckedRelease::from_object(self.repository, sources, &output.files, object)
+                let Some(mut release) = CheckedRelease::from_object(self.repository, sources, output.files(), object)
                 else {
                     continue;
                 };
-                let is_excluded = self.targets.excluded.has(&release.directory.join("Chart.yaml"));
+                let is_excluded = self.args.excluded.has(&release.directory.join("Chart.yaml"));
                 if is_excluded || nested.len() == MAX_NESTED_RELEASES {
                     continue;
                 }
-                output.installed.insert(object.span);
+                installed.push(object.span);
                 // An app of apps often manages itself.
                 if !parent.lineage.contains(&release.label) {
                     release.lineage = parent.lineage.iter().chain([&release.label]).cloned().collect();
@@ -320,6 +285,7 @@ impl BuildQueue<'_> {
                     nested.push(with_source_spans(release, output, self.repository));
                 }
             }
+            output.installed.extend(installed);
         }
         nested
     }
@@ -367,7 +333,7 @@ impl BuildQueue<'_> {
         let mut gaps = find_missing_paths(self.repository, files);
         gaps.retain(|gap| !self.results.replaced.contains(&gap.span.file));
         for output in &self.results.outputs[count_entry_outputs(&self.results.environments)..] {
-            for mut gap in find_missing_paths(self.repository, &output.files) {
+            for mut gap in find_missing_paths(self.repository, output.files()) {
                 gap.span = output.source_span(&self.repository.sources, gap.span);
                 gaps.push(gap);
             }
@@ -379,12 +345,12 @@ impl BuildQueue<'_> {
     fn find_releases(&mut self, files: &FileSet) -> Vec<CheckedRelease> {
         let reached = self.reached_paths();
         let repository = &mut *self.repository;
-        let is_wanted = |release: &CheckedRelease| !self.targets.excluded.has(&release.directory.join("Chart.yaml"));
+        let is_wanted = |release: &CheckedRelease| !self.args.excluded.has(&release.directory.join("Chart.yaml"));
         let read = |repository: &mut BuildRepository, files: &FileSet, object: &Node| {
             CheckedRelease::from_object(repository, self.chart_sources.as_ref(), files, object).filter(is_wanted)
         };
         let mut releases: Vec<_> = self
-            .targets
+            .args
             .charts
             .iter()
             .map(CheckedRelease::from_settings)
@@ -392,7 +358,7 @@ impl BuildQueue<'_> {
             .collect();
         for object in release_objects(files).filter(|object| !self.results.replaced.contains(&object.span.file)) {
             let is_excluded = self
-                .targets
+                .args
                 .excluded
                 .has(Path::new(&files.sources[object.span.file as usize].name));
             if let Some(release) =
@@ -406,8 +372,8 @@ impl BuildQueue<'_> {
             }
         }
         for output in &mut self.results.outputs[count_entry_outputs(&self.results.environments)..] {
-            let found = release_objects(&output.files)
-                .filter_map(|object| Some((object.span, read(repository, &output.files, object)?)));
+            let found = release_objects(output.files())
+                .filter_map(|object| Some((object.span, read(repository, output.files(), object)?)));
             for (span, release) in found.collect::<Vec<_>>() {
                 output.installed.insert(span);
                 releases.push(with_source_spans(release, output, repository));

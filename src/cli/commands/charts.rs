@@ -58,6 +58,7 @@ impl ChartSearch<'_> {
                 .cluster
                 .clone()
                 .map_or(ClusterChoice::All, ClusterChoice::Named),
+            ..BuildEntry::default()
         };
         let mut progress = ProgressLine::new(self.console);
         let expanded = build::expand_entry(&mut self.repository, &self.runner, &entry, &mut |step| {

@@ -24,7 +24,7 @@ pub(crate) mod sides;
 pub(crate) mod value_paths;
 mod versions;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -120,6 +120,7 @@ fn compare_environment(sides: &ManifestEnvironment) -> EnvironmentChanges {
 
 pub(crate) fn compare_sides(sides: &ManifestSides) -> ManifestComparison {
     let mut all = ManifestComparison::default();
+    let mut in_entries = BTreeSet::new();
     for environment in &sides.environments {
         let found = compare_environment(environment);
         let mut differences = merge_renames(found.differences);
@@ -128,7 +129,15 @@ pub(crate) fn compare_sides(sides: &ManifestSides) -> ManifestComparison {
         all.comparison.same += found.same;
         for mut difference in differences {
             let key = (difference.artifact.clone(), difference.subject.clone());
-            all.lines.push(found.lines.get(&key).cloned().unwrap_or_default());
+            let line = found.lines.get(&key).cloned().unwrap_or_default();
+            let identity = (difference.subject.clone(), line.clone(), difference.risk());
+            if !environment.may_repeat_entries {
+                in_entries.insert(identity);
+            } else if in_entries.contains(&identity) {
+                continue;
+            }
+
+            all.lines.push(line);
             if difference.moved_from.is_some() {
                 // The first change is the creation. By itself it would read as harmless.
                 difference.changes[0].graded.why =

@@ -53,6 +53,8 @@ pub(crate) struct UnrenderedChart {
 pub(crate) struct ManifestEnvironment {
     /// `None` if the files describe only one environment.
     pub name: Option<String>,
+    /// Whether it may deploy the objects of an earlier environment a second time, as the root above an entry does.
+    pub may_repeat_entries: bool,
     pub old: Vec<ManifestObject>,
     pub new: Vec<ManifestObject>,
     /// The old and the new form of each changed patch, laid over its target if that is known.

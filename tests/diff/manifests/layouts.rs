@@ -222,7 +222,7 @@ fn a_directory_that_a_generator_no_longer_matches_is_removed() {
         .prints("Application argocd/shop");
 
     shell.edit("k8s/set.yaml", "- git:", "- plugin:");
-    gate(&shell, "").exits(0).prints("cannot evaluate");
+    gate(&shell, "").exits(0).prints("does not evaluate `plugin`");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::build::repository::{BuildRepository, FormerFiles};
+use crate::build::{BuildRepository, FormerFiles};
 use crate::cli::{Failure, paths};
 use crate::scan::coverage::KUSTOMIZATION_NAMES;
 use crate::state::running::RunningSources;

@@ -8,15 +8,19 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use serde_json::Value;
+
 use super::source_error::to_failure;
 use crate::build::{
-    self, BuildEntry, BuildOutput, BuildRepository, BuildRunner, ChartDirectory, ClusterChoice, FormerFiles,
+    self, BuildEntry, BuildOutput, BuildOwner, BuildRepository, BuildRunner, ChartDirectory, ClusterChoice,
+    DeployedName, FormerFiles,
 };
 use crate::cli::Failure;
 use crate::cli::args::build::BuildArgs;
 use crate::cli::build_progress::ProgressLine;
 use crate::cli::output::Console;
 use crate::document::Source;
+use crate::kubernetes::deployers::DeployerType;
 use crate::state::running::RunningSources;
 use crate::state::running::built::BuiltText;
 use crate::state::running::unread::UnreadPart;
@@ -49,6 +53,7 @@ pub(super) fn read_sources(
     }
 
     let mut repository = BuildRepository::new(&divided.entry, &[], FormerFiles::default());
+    repository.accepts_gaps = true;
     if let Some(directory) = &args.charts {
         repository.charts = ChartDirectory::open(directory)?;
     }
@@ -56,6 +61,7 @@ pub(super) fn read_sources(
         paths: divided.entry,
         values: args.values.clone(),
         clusters: args.cluster.clone().map_or(ClusterChoice::Own, ClusterChoice::Named),
+        ..BuildEntry::default()
     };
     let runner = BuildRunner::new(args.build_timeout);
     let mut progress = ProgressLine::new(console);
@@ -66,15 +72,16 @@ pub(super) fn read_sources(
 
     let files = Arc::<[Source]>::from(repository.sources);
     gaps::add_gaps(sources, &expanded, &files);
-    if let Some(error) = expanded.error {
+    if let Some(error) = expanded.error.clone() {
         print_notes(&sources.build, console);
         return Err(error.into());
     }
 
     // Of two definitions the last counts, and a dump knows more about an object than its manifest does.
     let dumped = std::mem::take(&mut sources.objects);
+    expanded.write_outputs();
     for output in expanded.outputs {
-        add_output(sources, output, &files);
+        add_output(sources, output, &expanded.installed, &files);
     }
     secret_values::replace_secret_values(&mut sources.objects, &expanded.secrets)?;
     sources.objects.extend(dumped);
@@ -82,9 +89,18 @@ pub(super) fn read_sources(
 }
 
 /// A deployer that was not built stays among the objects, because its chart may be a datastore.
-fn add_output(sources: &mut RunningSources, output: BuildOutput, files: &Arc<[Source]>) {
-    let installed = BTreeSet::from_iter(output.installed.iter().map(|span| span.start));
-    let text = Source::new(&output.label, &output.files.sources[0].text);
+fn add_output(
+    sources: &mut RunningSources,
+    output: BuildOutput,
+    installed: &BTreeSet<BuildOwner>,
+    files: &Arc<[Source]>,
+) {
+    let cluster = output.cluster.clone();
+    let is_installed = |object: &Value| {
+        let owner = || BuildOwner::InCluster(cluster.clone(), DeployedName::of(object));
+        DeployerType::of(object).is_some() && installed.contains(&owner())
+    };
+    let text = Source::new(&output.label, &output.files().sources[0].text);
     let files = Arc::clone(files);
     let origin = BuiltText {
         // The label of a part of the entry is its path.
@@ -93,7 +109,7 @@ fn add_output(sources: &mut RunningSources, output: BuildOutput, files: &Arc<[So
     };
     match sources.add_built(text, origin) {
         Ok(mut objects) => {
-            objects.retain(|object| !installed.contains(&object.span.start));
+            objects.retain(|object| !is_installed(&object.value));
             sources.objects.extend(objects);
         }
         Err(problem) => sources.gaps.push(problem),

@@ -458,6 +458,6 @@ fn describe_gap(file: &str, is_invalid: bool) -> UncomparedFile {
     UncomparedFile {
         file: file.to_owned(),
         cause: cause.to_owned(),
-        next_step: "run with `--build --entry PATH --charts DIR`".to_owned(),
+        next_step: "run with `--build --charts DIR`".to_owned(),
     }
 }

@@ -1,11 +1,18 @@
 //! `hagen diff --files`: hand-written manifests against an earlier revision.
 
-mod built;
 mod charts;
-mod deployer_risks;
-mod plain;
+mod entries;
+mod environments;
+mod failures;
+mod files;
+mod gaps;
+mod objects;
 mod regressions;
+mod removals;
 mod request;
+mod sides;
+mod unevaluated;
+mod unread_files;
 
 use std::path::{Path, PathBuf};
 
@@ -43,9 +50,6 @@ pub(crate) fn run(args: &Diff, console: &mut Console) -> Result<ExitStatus, Fail
     sides.uncompared.dedup();
 
     let mut compared = compare_sides(&sides);
-    if options.build && options.entries.is_empty() {
-        deployer_risks::add_deployer_risks(&request, &mut compared)?;
-    }
     compared.comparison.accept_unrated(&args.accept_unrated);
     Masks::hide_handwritten(
         &mut compared.comparison.differences,
@@ -109,16 +113,13 @@ fn read_sides(
     options: &ManifestArgs,
     console: &mut Console,
 ) -> Result<ManifestSides, Failure> {
-    if !options.build {
-        return plain::read_sides(request);
-    }
     let build = SidesBuild {
         entries: &options.entries,
         charts: options.chart_directory.as_deref(),
         chart_settings: &options.charts,
         timeout_seconds: options.build_timeout,
     };
-    built::read_sides(request, &build, console)
+    sides::read_sides(request, options.build.then_some(&build), console)
 }
 
 /// Lists the paths without a manifest on either side. They are no error, because `check` shares the list of paths and

@@ -1,4 +1,4 @@
-//! What the two readers of a change are asked to read.
+//! What the reader of a change is asked to read.
 
 use std::path::{Path, PathBuf};
 

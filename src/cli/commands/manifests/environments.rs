@@ -2,26 +2,73 @@
 //!
 //! A cluster cannot hold two objects with the same id. Two roots that define one id therefore belong to two
 //! environments, which begin where their paths diverge: `k8s/prod/db.yaml` and `k8s/staging/db.yaml` give `k8s/prod`
-//! and `k8s/staging`. All other roots share one environment.
+//! and `k8s/staging`. All other inferred roots share one environment. A root that the user has named is always an
+//! environment, and so is each further cluster to which it deploys.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use serde_json::Value;
 
-use super::files::{ChangedRepository, ancestors, is_kustomization, parent};
-use super::model::ManifestId;
+use super::entries::ManifestRoot;
+use super::files::ChangedFiles;
 use super::objects::PlacedManifest;
+use crate::build::listing::is_kustomization;
+use crate::build::repository::directory_of;
 use crate::diff::handwritten::sides::{ManifestEnvironment, ManifestObject};
+use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::ObjectTree;
 
 const OLD: usize = 0;
 const NEW: usize = 1;
 
-/// The directory or file at which an environment begins, and the cluster that its deployers name.
-type EnvironmentKey = (String, Option<String>);
-type ManifestsById = BTreeMap<ManifestId, PlacedManifest>;
+/// The characters of the suffix that Kustomize gives a generated ConfigMap or Secret.
+const HASH_ALPHABET: &str = "2456789bcdfghkmt";
+const HASH_LENGTH: usize = 10;
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct EnvironmentKey {
+    /// The directory or file at which it begins.
+    start: ManifestRoot,
+    /// The cluster that its deployers name.
+    cluster: Option<String>,
+}
+
+impl EnvironmentKey {
+    const fn is_named(&self) -> bool {
+        matches!(self.start, ManifestRoot::Named(_))
+    }
+
+    fn path(&self) -> &str {
+        match &self.start {
+            ManifestRoot::Named(path) | ManifestRoot::Inferred(path) => path,
+        }
+    }
+
+    /// `None` for the environment that most inferred roots share, and for the only named environment.
+    fn name(&self, files: &ChangedFiles<'_>, named_environments: usize) -> Option<String> {
+        match (&self.start, &self.cluster) {
+            (ManifestRoot::Named(_), _) if named_environments == 1 => None,
+            (ManifestRoot::Named(name), Some(cluster)) => Some(format!("{name}, cluster {cluster}")),
+            (ManifestRoot::Named(name), None) => Some(name.clone()),
+            (ManifestRoot::Inferred(start), cluster) => {
+                let start = Path::new(start);
+                let start = if is_kustomization(start) {
+                    directory_of(start)
+                } else {
+                    start
+                };
+                let directory = (start != Path::new("")).then(|| files.names.show(&files.top.join(start)));
+                let parts = directory.into_iter().chain(cluster.clone());
+                parts.reduce(|directory, cluster| format!("{directory} ({cluster})"))
+            }
+        }
+    }
+}
+
+type ManifestsById = BTreeMap<ObjectId, PlacedManifest>;
 
 #[derive(Default)]
 pub(super) struct GroupedManifests {
@@ -30,15 +77,15 @@ pub(super) struct GroupedManifests {
     clusters: BTreeSet<String>,
     environments: BTreeMap<EnvironmentKey, [ManifestsById; 2]>,
     /// The environments to which old objects have moved, by their roots and ids.
-    moved: BTreeMap<(Rc<str>, ManifestId), EnvironmentKey>,
+    moved: BTreeMap<(Rc<ManifestRoot>, ObjectId), EnvironmentKey>,
     /// The objects of each side that another definition in their environment hides.
     pub hidden: [Vec<PlacedManifest>; 2],
     /// The changed files that give or take a namespace, where the other side does not show one.
-    pub assumed_namespaces: BTreeSet<String>,
+    pub assumed_namespaces: BTreeSet<PathBuf>,
 }
 
 /// Several applications of one cluster often bring the same object of these kinds.
-fn may_repeat(id: &ManifestId) -> bool {
+fn may_repeat(id: &ObjectId) -> bool {
     matches!(id.kind.as_str(), "Namespace" | "CustomResourceDefinition")
 }
 
@@ -77,30 +124,41 @@ impl GroupedManifests {
         grouped.pair_namespaces();
         grouped.follow_moves();
         grouped.pair_namespaces();
+        grouped.pair_hash_suffixes();
         grouped
     }
 
     fn add_starts(&mut self, objects: &[PlacedManifest]) {
-        let mut sorted = Vec::from_iter(objects.iter().filter(|placed| !may_repeat(&placed.id)));
-        sorted.sort_by_key(|placed| (&placed.id, &placed.cluster, &placed.root));
-        for (one, next) in sorted
-            .iter()
-            .zip(sorted.iter().skip(1))
-            .filter(|(one, next)| one.id == next.id)
-        {
-            if one.cluster != next.cluster {
-                self.clusters.extend(one.cluster.iter().chain(&next.cluster).cloned());
-            } else if one.root != next.root {
-                self.starts.insert(find_divergence(&one.root, &next.root));
-                self.starts.insert(find_divergence(&next.root, &one.root));
+        let mut sorted = Vec::new();
+        for placed in objects.iter().filter(|placed| !may_repeat(&placed.id)) {
+            if let ManifestRoot::Inferred(root) = &*placed.root {
+                sorted.push((&placed.id, &placed.cluster, root));
+            }
+        }
+        sorted.sort();
+        for ((id, cluster, root), (next_id, next_cluster, next_root)) in sorted.iter().zip(sorted.iter().skip(1)) {
+            if id == next_id && cluster != next_cluster {
+                self.clusters.extend(cluster.iter().chain(*next_cluster).cloned());
+            } else if id == next_id && root != next_root {
+                self.starts.insert(find_divergence(root, next_root));
+                self.starts.insert(find_divergence(next_root, root));
             }
         }
     }
 
     fn key_of(&self, placed: &PlacedManifest) -> EnvironmentKey {
-        let start = ancestors(&placed.root).find(|above| self.starts.contains(*above));
-        let cluster = placed.cluster.clone().filter(|cluster| self.clusters.contains(cluster));
-        (start.unwrap_or_default().to_owned(), cluster)
+        let ManifestRoot::Inferred(root) = &*placed.root else {
+            return EnvironmentKey {
+                start: ManifestRoot::clone(&placed.root),
+                cluster: placed.cluster.clone(),
+            };
+        };
+        let mut ancestors = Path::new(root).ancestors().filter_map(Path::to_str);
+        let start = ancestors.find(|above| self.starts.contains(*above));
+        EnvironmentKey {
+            start: ManifestRoot::Inferred(start.unwrap_or_default().to_owned()),
+            cluster: placed.cluster.clone().filter(|cluster| self.clusters.contains(cluster)),
+        }
     }
 
     fn insert(&mut self, side: usize, mut placed: PlacedManifest) {
@@ -110,13 +168,10 @@ impl GroupedManifests {
                 entry.insert(placed);
             }
             Entry::Occupied(mut entry) => {
-                // A root that deploys itself defines its objects twice, and only the second form has the deployer.
+                // Of two roots with the same Namespace or CRD, only a deployer can prune it.
                 let kept = entry.get_mut();
                 if kept.object.deployer.is_none() && placed.object.deployer.is_some() {
                     std::mem::swap(kept, &mut placed);
-                    if kept.file == placed.file {
-                        return;
-                    }
                 }
                 // Many deployers may apply one Component, each with its own labels.
                 let is_relabelled = kept.file == placed.file && without_metadata(kept).eq(without_metadata(&placed));
@@ -131,9 +186,11 @@ impl GroupedManifests {
     fn pair_namespaces(&mut self) {
         for sides in self.environments.values_mut() {
             for side in [OLD, NEW] {
+                let mut namesakes = index_unpaired(sides, 1 - side, without_namespace);
                 let bare = unpaired(sides, side).filter(|placed| placed.id.namespace.is_empty());
                 for mut placed in Vec::from_iter(bare.cloned()) {
-                    let Some(namesake) = find_namesake(sides, side, &placed).cloned() else {
+                    let candidates = namesakes.remove(&placed.id).unwrap_or_default().into_iter();
+                    let Some(namesake) = candidates.min_by_key(|other| other.file != placed.file) else {
                         continue;
                     };
                     if namesake.id.namespace != "default" {
@@ -141,10 +198,22 @@ impl GroupedManifests {
                             .extend(namesake.changed_file.or(placed.changed_file.clone()));
                     }
                     sides[side].remove(&placed.id);
-                    Rc::make_mut(&mut placed.object.value)["metadata"]["namespace"] =
-                        namesake.id.namespace.as_str().into();
-                    placed.id = namesake.id;
+                    placed.set_metadata("namespace", &namesake.id.namespace);
                     sides[side].insert(placed.id.clone(), placed);
+                }
+            }
+        }
+    }
+
+    /// Gives a generated ConfigMap or Secret its new name, so that it is one changed object.
+    fn pair_hash_suffixes(&mut self) {
+        for sides in self.environments.values_mut() {
+            let mut successors = index_unpaired(sides, NEW, without_hash_suffix);
+            for (id, before) in index_unpaired(sides, OLD, without_hash_suffix) {
+                for (mut placed, successor) in before.into_iter().zip(successors.remove(&id).unwrap_or_default()) {
+                    sides[OLD].remove(&placed.id);
+                    placed.set_metadata("name", &successor.id.name);
+                    sides[OLD].insert(placed.id.clone(), placed);
                 }
             }
         }
@@ -159,7 +228,7 @@ impl GroupedManifests {
             let target = &self.environments[&to];
             // The objects that a renamed environment has lost are removed from its successor.
             let is_renamed = source[NEW].is_empty() && target[OLD].is_empty();
-            let is_gained = |id: &ManifestId| target[NEW].contains_key(id) && !target[OLD].contains_key(id);
+            let is_gained = |id: &ObjectId| target[NEW].contains_key(id) && !target[OLD].contains_key(id);
             let moved = unpaired(source, OLD).filter(|placed| is_renamed || is_gained(&placed.id));
             for placed in Vec::from_iter(moved.cloned()) {
                 self.moved
@@ -190,12 +259,10 @@ impl GroupedManifests {
 
         let mut moves = Vec::new();
         for ((from, to), votes) in votes.into_iter().filter(|((from, to), _)| !self.are_rivals(from, to)) {
-            let common = from
-                .0
-                .split('/')
-                .filter(|part| to.0.split('/').any(|other| other == *part));
-            let names = common.count() as u32 + u32::from(from.1 == to.1);
-            let content = votes + strsim::jaro_winkler(&from.0, &to.0);
+            let steps = from.path().split('/');
+            let common = steps.filter(|step| to.path().split('/').any(|other| other == *step));
+            let names = common.count() as u32 + u32::from(from.cluster == to.cluster);
+            let content = votes + strsim::jaro_winkler(from.path(), to.path());
             moves.push((f64::from(names) + content / (content + 1.0), from.clone(), to.clone()));
         }
         moves
@@ -203,6 +270,10 @@ impl GroupedManifests {
 
     /// Whether both exist side by side. A database that goes from production to staging is not moved, but lost.
     fn are_rivals(&self, from: &EnvironmentKey, to: &EnvironmentKey) -> bool {
+        // A named entry is a cluster, and no data follows an object out of a cluster.
+        if from.is_named() {
+            return true;
+        }
         let mut sides = self.environments[from].iter().zip(&self.environments[to]);
         sides.any(|(one, other)| one.keys().any(|id| !may_repeat(id) && other.contains_key(id)))
     }
@@ -216,7 +287,7 @@ impl GroupedManifests {
 
     pub(super) fn finish(
         mut self,
-        repository: &ChangedRepository<'_>,
+        files: &ChangedFiles<'_>,
         patches: Vec<[PlacedManifest; 2]>,
     ) -> Vec<ManifestEnvironment> {
         let mut patches_by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -229,16 +300,12 @@ impl GroupedManifests {
                 .push(pair.map(|placed| placed.object));
         }
 
+        let named = self.environments.keys().filter(|key| key.is_named()).count();
         let mut environments = Vec::new();
         for key in self.environments.keys() {
-            let (start, cluster) = key;
-            let start = if is_kustomization(start) { parent(start) } else { start };
-            let directory = (!start.is_empty()).then(|| repository.shown_name(start));
             environments.push(ManifestEnvironment {
-                name: directory
-                    .into_iter()
-                    .chain(cluster.clone())
-                    .reduce(|directory, cluster| format!("{directory} ({cluster})")),
+                name: key.name(files, named),
+                may_repeat_entries: named > 0 && !key.is_named(),
                 old: self.list_side(key, OLD),
                 new: self.list_side(key, NEW),
                 patches: patches_by_key.remove(key).unwrap_or_default(),
@@ -252,10 +319,16 @@ impl GroupedManifests {
         let sides = &self.environments[key];
         let mut homes = BTreeMap::new();
         for placed in unpaired(sides, OLD) {
-            let ids = placed.deployers().map(|deployer| ManifestId::of(&*deployer.value));
+            let ids = placed
+                .deployers()
+                .map(|deployer| ObjectId::in_cluster(&*deployer.value));
             for id in ids.filter(|id| !sides[OLD].contains_key(id) && !sides[side].contains_key(id)) {
                 let moved = self.moved.get(&(Rc::clone(&placed.root), id.clone())).cloned();
-                homes.insert(id, moved.unwrap_or_else(|| (self.key_of(placed).0, None)));
+                let own_cluster = EnvironmentKey {
+                    cluster: None,
+                    ..self.key_of(placed)
+                };
+                homes.insert(id, moved.unwrap_or(own_cluster));
             }
         }
 
@@ -270,12 +343,35 @@ impl GroupedManifests {
     }
 }
 
-/// The unpaired object of the other side that differs only in its namespace, preferably from the same file.
-fn find_namesake<'a>(sides: &'a [ManifestsById; 2], side: usize, bare: &PlacedManifest) -> Option<&'a PlacedManifest> {
-    let id = &bare.id;
-    let following = sides[1 - side].range(id..).map(|(_, placed)| placed);
-    following
-        .take_while(|other| other.id.name == id.name && other.id.kind == id.kind && other.id.group == id.group)
-        .filter(|other| !sides[side].contains_key(&other.id))
-        .min_by_key(|other| other.file != bare.file)
+/// The objects that only one side has, by the part of their id that `shorten` keeps.
+fn index_unpaired(
+    sides: &[ManifestsById; 2],
+    side: usize,
+    shorten: fn(&ObjectId) -> Option<ObjectId>,
+) -> BTreeMap<ObjectId, Vec<PlacedManifest>> {
+    let mut index: BTreeMap<ObjectId, Vec<PlacedManifest>> = BTreeMap::new();
+    for placed in unpaired(sides, side) {
+        if let Some(id) = shorten(&placed.id) {
+            index.entry(id).or_default().push(placed.clone());
+        }
+    }
+    index
+}
+
+fn without_namespace(id: &ObjectId) -> Option<ObjectId> {
+    (!id.namespace.is_empty()).then(|| ObjectId {
+        namespace: String::new(),
+        ..id.clone()
+    })
+}
+
+fn without_hash_suffix(id: &ObjectId) -> Option<ObjectId> {
+    let (stem, suffix) = id.name.rsplit_once('-')?;
+    let has_hash = matches!(&*id.kind, "ConfigMap" | "Secret")
+        && suffix.len() == HASH_LENGTH
+        && suffix.chars().all(|c| HASH_ALPHABET.contains(c));
+    has_hash.then(|| ObjectId {
+        name: stem.to_owned(),
+        ..id.clone()
+    })
 }

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-/// The field manager that hagen's objects are applied with.
-pub const HAGEN: &str = "hagen";
+use super::kinds::is_cluster_scoped;
+use super::tree::ObjectTree;
 
 /// The identity of an object. It excludes the API version, because the server serves each object in every version.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -37,6 +37,24 @@ impl ObjectId {
             name: text("/metadata/name"),
         };
         (!id.kind.is_empty() && !id.name.is_empty()).then_some(id)
+    }
+
+    /// The identity in a cluster, which ignores a namespace on a kind without namespaces. Kustomize gives a namespace
+    /// to every custom resource.
+    pub(crate) fn in_cluster(object: &impl ObjectTree) -> Self {
+        let (group, _) = object.text("apiVersion").split_once('/').unwrap_or_default();
+        let kind = object.text("kind");
+        let namespace = if is_cluster_scoped(kind) {
+            String::new()
+        } else {
+            object.at("metadata.namespace").literal().into_owned()
+        };
+        Self {
+            group: group.to_owned(),
+            kind: kind.to_owned(),
+            namespace,
+            name: object.at("metadata.name").literal().into_owned(),
+        }
     }
 
     /// `Deployment shop/api`.

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::model::{IncludedObject, ManifestId};
+use super::included::IncludedObject;
 use crate::build::nodes::{field_mut, given_text, is_true, items_mut, text_node};
 use crate::document::{Node, NodeKind};
 use crate::knowledge::image::ImageName;
+use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::kinds::{is_cluster_scoped, template_path};
 use crate::kubernetes::tree::ObjectTree;
 
@@ -45,7 +46,7 @@ pub(super) fn set_metadata(objects: &mut [IncludedObject], fields: &Node) {
 }
 
 /// Kustomize also renames a Namespace.
-pub(super) fn set_namespace(object: &mut IncludedObject, namespace: &Node) {
+fn set_namespace(object: &mut IncludedObject, namespace: &Node) {
     let Some(name) = given_text(namespace, "") else { return };
     let path = match object.node.text("kind") {
         "Namespace" => "metadata.name",
@@ -53,7 +54,7 @@ pub(super) fn set_namespace(object: &mut IncludedObject, namespace: &Node) {
         _ => "metadata.namespace",
     };
     if object.node.text(path) != name {
-        object.former_ids.push(ManifestId::of(&*object.node));
+        object.remember_id();
         *path_mut(object.edit(), path) = namespace.clone();
     }
 }
@@ -66,7 +67,7 @@ fn rename(objects: &mut [IncludedObject], fields: &Node) {
         let parts = [fields.text("namePrefix"), name.text(""), fields.text("nameSuffix")];
         *name = text_node(&parts.concat(), affix.span);
     };
-    let ids = objects.iter().map(|object| ManifestId::of(&*object.node));
+    let ids = objects.iter().map(|object| ObjectId::in_cluster(&*object.node));
     let known: BTreeSet<(String, String)> = ids.map(|id| (id.kind, id.name)).collect();
 
     for object in objects {
@@ -76,7 +77,7 @@ fn rename(objects: &mut [IncludedObject], fields: &Node) {
         ) {
             continue;
         }
-        object.former_ids.push(ManifestId::of(&*object.node));
+        object.remember_id();
         extend(path_mut(object.edit(), "metadata.name"));
         visit_fields(object.edit(), &|key, value| {
             let kind = REFERENCES.iter().find(|(field, _)| *field == key);
@@ -87,7 +88,7 @@ fn rename(objects: &mut [IncludedObject], fields: &Node) {
     }
 }
 
-pub(super) fn add_pairs(object: &mut IncludedObject, path: &str, pairs: &Node) {
+fn add_pairs(object: &mut IncludedObject, path: &str, pairs: &Node) {
     for (key, value) in pairs.entries() {
         *field_mut(path_mut(object.edit(), path), key) = value.clone();
     }

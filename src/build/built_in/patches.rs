@@ -2,9 +2,9 @@
 
 use regex_lite::Regex;
 
-use super::model::{IncludedObject, ManifestId};
+use super::included::IncludedObject;
 use crate::build::nodes::{api_group, empty_map, field_mut, given_text, set_text, size_in_bytes, take_field};
-use crate::document::{Node, NodeKind};
+use crate::document::{Node, NodeKind, plain};
 use crate::kubernetes::tree::ObjectTree;
 
 /// Repeated copies could double an object with each operation.
@@ -102,21 +102,17 @@ pub(super) fn deletes(patch: &Node) -> bool {
     patch.text("$patch") == "delete"
 }
 
-/// Applies one document of a patch. `None` if an operation does not fit the object.
-pub(super) fn apply_patch(object: &mut IncludedObject, patch: &Node, options: &Node) -> Option<()> {
-    let id = ManifestId::of(&*object.node);
-    // Kustomize has no schema of custom kinds, and replaces their lists.
-    let merges_lists = !id.group.contains('.');
-    if !object.former_ids.contains(&id) {
-        object.former_ids.push(id);
-    }
+/// Applies one document of a patch, and returns the first operation of a JSON patch that does not fit the object.
+///
+/// The other operations are still applied, because they will reach the cluster once the patch is corrected.
+pub(super) fn apply_patch<'a>(object: &mut IncludedObject, patch: &'a Node, options: &Node) -> Option<&'a Node> {
+    object.remember_id();
     if patch.is_list() {
-        return patch
-            .items()
-            .iter()
-            .try_for_each(|operation| apply_operation(object.edit(), operation));
+        return apply_operations(object.edit(), patch.items());
     }
 
+    // Kustomize has no schema of custom kinds, and replaces their lists.
+    let merges_lists = !api_group(&object.node).contains('.');
     let mut patch = patch.clone();
     take_field(&mut patch, "apiVersion");
     take_field(field_mut(&mut patch, "metadata"), "namespace");
@@ -128,7 +124,26 @@ pub(super) fn apply_patch(object: &mut IncludedObject, patch: &Node, options: &N
     }
     take_field(&mut patch, "$patch");
     merge(object.edit(), &patch, merges_lists);
-    Some(())
+    None
+}
+
+fn apply_operations<'a>(object: &mut Node, operations: &'a [Node]) -> Option<&'a Node> {
+    // Kustomize keeps its own notes in the annotations during a build, so that map always exists.
+    let lacked_annotations = object.at("metadata.annotations").map().is_none();
+    if lacked_annotations {
+        *field_mut(field_mut(object, "metadata"), "annotations") = empty_map(object.span);
+    }
+
+    let mut first_failed = None;
+    for operation in operations {
+        if apply_operation(object, operation).is_none() {
+            first_failed.get_or_insert(operation);
+        }
+    }
+    if lacked_annotations && object.at("metadata.annotations").map().is_some_and(<[_]>::is_empty) {
+        take_field(field_mut(object, "metadata"), "annotations");
+    }
+    first_failed
 }
 
 fn merge(target: &mut Node, patch: &Node, merges_lists: bool) {
@@ -212,12 +227,17 @@ fn apply_operation(object: &mut Node, operation: &Node) -> Option<()> {
             .clone(),
         "move" => remove(object, &from)?,
         "remove" => return remove(object, &path).map(drop),
-        _ => return (verb == "test").then_some(()),
+        "test" => {
+            let found = follow(object, &path).map(|found| plain::json(found));
+            return (found.unwrap_or_default() == plain::json(operation.child("value"))).then_some(());
+        }
+        _ => return None,
     };
 
     let (last, above) = path.split_last().filter(|_| path.len() <= MAX_PATH_STEPS)?;
-    let holder = follow(object, above)?;
+    let holder = follow(object, above).filter(|holder| holder.scalar().is_none())?;
     let NodeKind::List(items) = &mut holder.kind else {
+        // Unlike RFC 6902, Kustomize lets `replace` add a key.
         put_field(holder, last, value);
         return Some(());
     };
@@ -239,16 +259,27 @@ fn split_pointer(pointer: &str) -> Vec<String> {
     steps.map(|step| step.replace("~1", "/").replace("~0", "~")).collect()
 }
 
-/// A missing map is added, because the target may be known only in part.
 fn follow<'a>(object: &'a mut Node, steps: &[String]) -> Option<&'a mut Node> {
     let mut node = object;
-    for step in steps.iter().take(MAX_PATH_STEPS) {
-        node = match node.kind {
-            NodeKind::List(ref mut items) => items.get_mut(step.parse::<usize>().ok()?)?,
-            NodeKind::Map(_) | NodeKind::Scalar(_) => field_mut(node, step),
+    for step in steps {
+        node = match &mut node.kind {
+            NodeKind::List(items) => items.get_mut(step.parse::<usize>().ok()?)?,
+            NodeKind::Map(entries) => &mut entries.iter_mut().find(|entry| *entry.key == **step)?.value,
+            NodeKind::Scalar(_) => return None,
         };
     }
     Some(node)
+}
+
+/// Adds the maps above a path, as far as no list lies on the way.
+fn add_parents(object: &mut Node, path: &[String]) {
+    let mut node = object;
+    for step in path.iter().take(path.len().saturating_sub(1).min(MAX_PATH_STEPS)) {
+        if node.is_list() {
+            return;
+        }
+        node = field_mut(node, step);
+    }
 }
 
 fn remove(object: &mut Node, path: &[String]) -> Option<Node> {
@@ -276,6 +307,7 @@ pub(super) fn describe_target(target: &Node, patch: &Node) -> Option<Node> {
     set_text(&mut object, "kind", given_text(target, "kind")?);
     set_text(field_mut(&mut object, "metadata"), "name", given_text(target, "name")?);
     for operation in patch.items() {
+        add_parents(&mut object, &split_pointer(operation.text("path")));
         apply_operation(&mut object, operation);
     }
     Some(object)

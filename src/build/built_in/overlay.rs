@@ -1,0 +1,365 @@
+//! Collects the objects that a Kustomization includes, and changes them in Kustomize's order.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use super::included::IncludedObject;
+use super::patches::{PatchSelector, apply_patch, deletes, describe_target};
+use super::transformers::{set_images, set_metadata, set_replicas};
+use crate::build::kustomization::apply_edit;
+use crate::build::listing::{find_kustomization, is_kustomization};
+use crate::build::manifest::ManifestFile;
+use crate::build::nodes::{given_text, scalars};
+use crate::build::record::{BuildGap, BuildRecord, GapResult};
+use crate::build::repository::{BuildRepository, directory_of, display_name, start_of};
+use crate::build::unapplied::{AppliedKustomization, UnappliedPart, UnappliedReason, digest_of, digest_of_tree};
+use crate::diagnostics::gap::GapReason;
+use crate::document::{Node, Span};
+use crate::env::paths::normalize;
+use crate::kubernetes::tree::ObjectTree;
+use crate::scan::parse_inline_yaml;
+
+/// The fields that change objects, and that only Kustomize applies.
+const UNAPPLIED_FIELDS: [&str; 12] = [
+    "configMapGenerator",
+    "configurations",
+    "crds",
+    "generatorOptions",
+    "generators",
+    "helmChartInflationGenerator",
+    "helmGlobals",
+    "openapi",
+    "replacements",
+    "secretGenerator",
+    "transformers",
+    "vars",
+];
+
+/// The fields that change every object of a Kustomization.
+const TRANSFORMING_FIELDS: [&str; 8] = [
+    "commonAnnotations",
+    "commonLabels",
+    "images",
+    "labels",
+    "namePrefix",
+    "nameSuffix",
+    "namespace",
+    "replicas",
+];
+
+const MAX_DEPTH: usize = 64;
+/// How often one build may include a file. Bases that are included twice on each level would double the work each time.
+const MAX_INCLUSIONS: usize = 5_000;
+const MAX_INCLUDED_MIB: usize = 256;
+
+/// Reads everything that one build includes.
+pub(super) struct OverlayReader<'a> {
+    repository: &'a mut BuildRepository,
+    record: &'a mut BuildRecord,
+    anchor: Span,
+    /// The Kustomizations that are being read.
+    open: Vec<u32>,
+    inclusions: BTreeMap<u32, usize>,
+    included_bytes: usize,
+}
+
+impl<'a> OverlayReader<'a> {
+    pub(super) const fn new(repository: &'a mut BuildRepository, record: &'a mut BuildRecord, anchor: Span) -> Self {
+        Self {
+            repository,
+            record,
+            anchor,
+            open: Vec::new(),
+            inclusions: BTreeMap::new(),
+            included_bytes: 0,
+        }
+    }
+
+    /// Reads manifests that are applied as they are.
+    pub(super) fn read_files(mut self, files: &[PathBuf]) -> GapResult<Vec<IncludedObject>> {
+        let mut objects = Vec::new();
+        for path in files.iter().filter(|path| !is_kustomization(path)) {
+            match self.follow_links(path) {
+                Some(target) => self.include(&target, Node::null(), &mut objects)?,
+                None => self.skip_file(UnappliedReason::Missing, path),
+            }
+        }
+        Ok(objects)
+    }
+
+    /// Applies the Kustomization of a directory after an edit. Without a Kustomization, the edit takes its place.
+    pub(super) fn read_directory(mut self, directory: &Path, edit: &Node) -> GapResult<Vec<IncludedObject>> {
+        let mut objects = Vec::new();
+        let directory = self.repository.confine(directory, self.anchor)?;
+        match find_kustomization(self.repository, &directory) {
+            Some(path) => self.include(&path, edit, &mut objects)?,
+            None => self.apply_fields(&directory, edit, &mut objects)?,
+        }
+        Ok(objects)
+    }
+
+    fn skip_field(&mut self, reason: UnappliedReason, field: &Node) {
+        if field.is_set() {
+            self.record.notes.unapplied.push(UnappliedPart {
+                reason,
+                span: field.span,
+                digest: digest_of_tree(field),
+            });
+        }
+    }
+
+    fn skip_file(&mut self, reason: UnappliedReason, path: &Path) {
+        let file = self.repository.source_index(path);
+        self.record.used.insert(file);
+        self.record.notes.unapplied.push(UnappliedPart {
+            reason,
+            span: start_of(file),
+            digest: digest_of(self.repository.peek_bytes(path)),
+        });
+    }
+
+    fn parse(&mut self, path: &Path) -> Arc<ManifestFile> {
+        let manifest = self.repository.manifest(path);
+        self.record.used.insert(manifest.file);
+        self.record.replaced.insert(manifest.file);
+        manifest
+    }
+
+    fn count_inclusion(&mut self, path: &Path, file: u32) -> GapResult<()> {
+        let count = self.inclusions.entry(file).or_default();
+        *count += 1;
+        self.included_bytes += self.repository.sources[file as usize].text.len();
+        let cause = if *count > MAX_INCLUSIONS || self.open.len() > MAX_DEPTH {
+            let name = display_name(path);
+            format!("{name} is included more than {MAX_INCLUSIONS} times or through {MAX_DEPTH} levels")
+        } else if self.included_bytes > MAX_INCLUDED_MIB << 20 {
+            format!("a Kustomization includes more than {MAX_INCLUDED_MIB} MiB")
+        } else {
+            return Ok(());
+        };
+        let next_step = "list each base once, or name a smaller directory";
+        Err(BuildGap::new(GapReason::Limit, self.anchor, cause, next_step).into())
+    }
+
+    /// Adds the objects of a manifest or of a Kustomization. A Component also changes the `objects` that exist.
+    fn include(&mut self, path: &Path, edit: &Node, objects: &mut Vec<IncludedObject>) -> GapResult<()> {
+        let manifest = self.parse(path);
+        self.count_inclusion(path, manifest.file)?;
+        if manifest.fault.is_some() {
+            self.skip_file(UnappliedReason::Unreadable, path);
+        }
+
+        if !is_kustomization(path) || manifest.objects().next().is_some() {
+            objects.extend(manifest.objects().map(IncludedObject::new));
+        } else if self.open.contains(&manifest.file) {
+            self.skip_file(UnappliedReason::Cycle, path);
+        } else {
+            self.open.push(manifest.file);
+            self.include_kustomization(directory_of(path), &manifest, edit, objects)?;
+            self.open.pop();
+        }
+        Ok(())
+    }
+
+    fn include_kustomization(
+        &mut self,
+        directory: &Path,
+        manifest: &ManifestFile,
+        edit: &Node,
+        objects: &mut Vec<IncludedObject>,
+    ) -> GapResult<()> {
+        let mut fields = manifest.first().clone();
+        apply_edit(&mut fields, edit);
+        let first = self.record.notes.kustomizations.len();
+        self.record.notes.kustomizations.push(AppliedKustomization {
+            file: manifest.file,
+            namespace: None,
+        });
+
+        self.apply_fields(directory, &fields, objects)?;
+
+        if let Some(namespace) = given_text(&fields, "namespace") {
+            for applied in &mut self.record.notes.kustomizations[first..] {
+                applied.namespace = Some(namespace.to_owned());
+            }
+        }
+        Ok(())
+    }
+
+    fn apply_fields(&mut self, directory: &Path, fields: &Node, objects: &mut Vec<IncludedObject>) -> GapResult<()> {
+        // A Component may patch the unread objects of the Kustomization that includes it.
+        let is_component = fields.text("kind") == "Component";
+        let unrelated_sources = if is_component {
+            0
+        } else {
+            self.record.notes.unread_sources
+        };
+
+        let entries = |key: &'static str| fields.child(key).items().iter().filter(|entry| entry.is_set());
+        for entry in entries("resources").chain(entries("bases")) {
+            if let Some(path) = self.resolve_entry(directory, entry) {
+                let mut included = Vec::new();
+                self.include(&path, Node::null(), &mut included)?;
+                objects.extend(included);
+            }
+        }
+        self.record.notes.unread_sources += entries("helmCharts").chain(entries("generators")).count();
+        for entry in entries("components") {
+            if let Some(path) = self.resolve_entry(directory, entry) {
+                self.include(&path, Node::null(), objects)?;
+            }
+        }
+
+        let is_complete = self.record.notes.unread_sources == unrelated_sources;
+        for entry in entries("patchesStrategicMerge").chain(entries("patches")) {
+            self.apply_patch_entry(directory, entry, objects, is_complete);
+        }
+        set_metadata(objects, fields);
+        for entry in entries("patchesJson6902") {
+            self.apply_patch_entry(directory, entry, objects, is_complete);
+        }
+        for object in objects.iter_mut() {
+            set_replicas(object, fields.child("replicas").items());
+            set_images(object, fields.child("images").items());
+        }
+
+        self.skip_unapplied(directory, fields, objects);
+        for key in TRANSFORMING_FIELDS {
+            if !is_complete {
+                self.skip_field(UnappliedReason::FieldOfUnread(key), fields.child(key));
+            } else if fields.get("configurations").is_some() {
+                self.skip_field(UnappliedReason::Field(key), fields.child(key));
+            }
+        }
+        Ok(())
+    }
+
+    /// The file or directory behind a path; `None` if it is missing, or lies outside the repository.
+    fn follow_links(&mut self, path: &Path) -> Option<PathBuf> {
+        let target = self.repository.follow_links(path)?;
+        if target != path && self.repository.is_file(path) {
+            self.record.used.insert(self.repository.source_index(path));
+        }
+        Some(target)
+    }
+
+    /// The file that an entry names. A directory stands for its Kustomization.
+    fn resolve_entry(&mut self, directory: &Path, entry: &Node) -> Option<PathBuf> {
+        let written = entry.text("");
+        let path = self.follow_links(&normalize(&directory.join(written)));
+        let file = path.map(|path| find_kustomization(self.repository, &path).unwrap_or(path));
+        let file = file.filter(|file| self.repository.is_file(file));
+        if file.is_none() && self.repository.is_remote(directory, written) {
+            self.record.notes.unread_sources += 1;
+            self.skip_field(UnappliedReason::Remote, entry);
+        } else if file.is_none() {
+            self.skip_field(UnappliedReason::Missing, entry);
+        }
+        file
+    }
+
+    /// The documents that an entry contains, or whose file it names.
+    fn read_documents(&mut self, directory: &Path, entry: &Node) -> Vec<Arc<Node>> {
+        let is_inline = entry.text("").contains(['\n', '{']);
+        if let Some(text) = entry.get("patch").or(is_inline.then_some(entry)) {
+            let documents = parse_inline_yaml(&self.repository.sources, text);
+            return documents.into_iter().filter(Node::is_set).map(Arc::new).collect();
+        }
+        let path = self.resolve_entry(directory, entry.get("path").unwrap_or(entry));
+        path.map(|path| self.parse(&path).documents.clone()).unwrap_or_default()
+    }
+
+    fn apply_patch_entry(
+        &mut self,
+        directory: &Path,
+        entry: &Node,
+        objects: &mut Vec<IncludedObject>,
+        is_complete: bool,
+    ) {
+        let target = entry.child("target");
+        let patches = self.read_documents(directory, entry);
+        if patches.is_empty() {
+            self.skip_field(UnappliedReason::Patch, entry);
+        }
+
+        for patch in &patches {
+            let selector = PatchSelector::new(target, patch);
+            let has_target = target.is_set() || patch.at("metadata.name").is_set();
+            let mut is_found = false;
+            let mut failed = Vec::new();
+            objects.retain_mut(|object| {
+                if !has_target || !selector.selects(object) {
+                    return true;
+                }
+                is_found = true;
+                failed.extend(apply_patch(object, patch, entry.child("options")));
+                !deletes(patch)
+            });
+            for operation in failed {
+                self.skip_field(UnappliedReason::FailedPatch, operation);
+            }
+
+            // A patch for all objects of a kind may rightly find none, but may also apply to unread objects.
+            let is_for_all = target.is_set() && !target.child("name").is_set();
+            let is_known = if is_for_all { is_complete } else { is_found };
+            if !is_known {
+                self.skip_field(UnappliedReason::Patch, patch);
+                self.skip_field(UnappliedReason::Patch, target);
+            }
+            if !is_found && !is_known {
+                self.record.notes.lone_patches.extend(describe_target(target, patch));
+            }
+        }
+    }
+
+    fn skip_unapplied(&mut self, directory: &Path, fields: &Node, objects: &[IncludedObject]) {
+        for key in UNAPPLIED_FIELDS {
+            let Some(field) = fields.get(key) else { continue };
+            if key == "generators" {
+                self.skip_field(UnappliedReason::Generator, field);
+                self.skip_named_files(UnappliedReason::Generator, directory, field);
+            } else {
+                self.skip_field(UnappliedReason::Field(key), field);
+                self.skip_named_files(UnappliedReason::FieldInput, directory, field);
+            }
+        }
+        for entry in fields.child("labels").items() {
+            if entry.get("fields").is_some() {
+                self.skip_field(UnappliedReason::Field("labels"), entry);
+            }
+        }
+
+        for entry in fields.child("replacements").items() {
+            let in_file = entry.get("path").map(|_| self.read_documents(directory, entry));
+            let documents = in_file.iter().flatten();
+            let replacements = documents.flat_map(|document| document.items().iter().chain([&**document]));
+            for replacement in replacements.chain([entry]) {
+                if let Some(source) = replacement.get("source") {
+                    self.skip_replacement(source, objects);
+                }
+            }
+        }
+    }
+
+    fn skip_named_files(&mut self, reason: UnappliedReason, directory: &Path, field: &Node) {
+        for value in scalars(field) {
+            // A generator may name a file as `KEY=PATH`.
+            let written = value.text("").rsplit('=').next().unwrap_or_default();
+            let path = self.follow_links(&normalize(&directory.join(written)));
+            if let Some(file) = path.filter(|path| self.repository.is_file(path)) {
+                self.skip_file(reason, &file);
+            }
+        }
+    }
+
+    /// A change to the source of a replacement also changes its targets.
+    fn skip_replacement(&mut self, source: &Node, objects: &[IncludedObject]) {
+        let selector = PatchSelector::new(source, source);
+        for object in objects.iter().filter(|object| selector.selects(object)) {
+            let steps = given_text(source, "fieldPath").unwrap_or("metadata.name").split('.');
+            let nearest = steps.fold(&*object.node, |node, step| node.get(step).unwrap_or(node));
+            self.skip_field(UnappliedReason::Field("replacements"), nearest);
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! What the built-in engine found out about a build, beside its objects.
+
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
+
+use crate::document::{Node, Span, plain};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum UnappliedReason {
+    /// A field of a Kustomization that only Kustomize applies.
+    Field(&'static str),
+    /// A file that such a field names.
+    FieldInput,
+    /// An item of `generators`, which may be a plugin, or a file that it names.
+    Generator,
+    /// A field that also changes objects which were not read.
+    FieldOfUnread(&'static str),
+    /// A patch that cannot be read, or whose target is not among the objects.
+    Patch,
+    /// A JSON patch with an operation that does not fit its target.
+    FailedPatch,
+    Remote,
+    Missing,
+    Unreadable,
+    /// A Kustomization that includes itself.
+    Cycle,
+}
+
+const BUILD: &str = "run with `--build`";
+
+impl UnappliedReason {
+    /// Whether the part stays unknown if Kustomize builds the rest of the Kustomization.
+    const fn outlasts_partial_build(self) -> bool {
+        match self {
+            Self::Generator | Self::FieldOfUnread(_) | Self::Patch | Self::Remote => true,
+            Self::Field(_) | Self::FieldInput | Self::FailedPatch | Self::Missing | Self::Unreadable | Self::Cycle => {
+                false
+            }
+        }
+    }
+
+    pub(crate) fn cause(self) -> String {
+        let cause = match self {
+            Self::Field(key) => return format!("the effect of `{key}` is known only after a build"),
+            Self::FieldOfUnread(key) => return format!("`{key}` may also change objects that were not read"),
+            Self::FieldInput | Self::Generator => "a generator or transformer of Kustomize was not run",
+            Self::Patch => "a patch cannot be read, or the target is not in the files",
+            Self::FailedPatch => "an operation of a JSON patch does not fit its target, so Kustomize fails",
+            Self::Remote => "the objects come from another repository",
+            Self::Missing => "a listed path is not in this repository",
+            Self::Unreadable => "a listed file is not a readable manifest",
+            Self::Cycle => "a Kustomization includes itself",
+        };
+        cause.to_owned()
+    }
+
+    pub(crate) fn next_step(self, runs_programs: bool) -> &'static str {
+        match self {
+            Self::Field(_) | Self::FieldInput | Self::Generator | Self::FieldOfUnread(_) | Self::Patch => {
+                if runs_programs {
+                    "build the Kustomization yourself, and review its output"
+                } else {
+                    BUILD
+                }
+            }
+            Self::FailedPatch => "correct the operation's `path`, or add the map or list above that path first",
+            Self::Remote => "review that repository too",
+            Self::Missing => "correct the path, or review what it deploys",
+            Self::Unreadable => "run `hagen check --files` on it",
+            Self::Cycle => "remove the entry that leads back to it",
+        }
+    }
+}
+
+/// Something that affects the objects of a build in an unknown way.
+#[derive(Debug, Clone)]
+pub(crate) struct UnappliedPart {
+    pub reason: UnappliedReason,
+    pub span: Span,
+    /// A hash of what is written, by which two revisions tell whether the part has changed.
+    pub digest: u64,
+}
+
+pub(crate) fn digest_of(content: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(content)
+}
+
+/// Comments, quotes and the order of keys do not count.
+pub(crate) fn digest_of_tree(tree: &Node) -> u64 {
+    let mut value = plain::json(tree);
+    value.sort_all_objects();
+    digest_of(value.to_string())
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct AppliedKustomization {
+    pub file: u32,
+    /// The namespace that it, or a Kustomization above it, gives its objects.
+    pub namespace: Option<String>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct OverlayNotes {
+    pub unapplied: Vec<UnappliedPart>,
+    pub kustomizations: Vec<AppliedKustomization>,
+    /// The patches whose targets are not in the files, each laid over an empty object.
+    pub lone_patches: Vec<Node>,
+    /// The number of remote bases, charts and generators, whose objects are unknown.
+    pub unread_sources: usize,
+}
+
+impl OverlayNotes {
+    /// Keeps what is still unknown after Kustomize has built the overlay. `is_partial` if it had to leave parts out.
+    pub(super) fn keep_unsettled(&mut self, is_partial: bool) {
+        self.unapplied
+            .retain(|part| is_partial && part.reason.outlasts_partial_build());
+        if !is_partial {
+            self.lone_patches.clear();
+            self.unread_sources = 0;
+        }
+    }
+}

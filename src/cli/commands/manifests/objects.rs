@@ -1,0 +1,457 @@
+//! Turns the outputs of a side into the objects that are compared, each with its deployer, lines and chart values.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+use serde_json::Value;
+
+use super::charts::ChartReader;
+use super::entries::{DeployedSide, ManifestRoot};
+use super::files::{ChangedFiles, file_name};
+use crate::build::deployer::find_target_namespace;
+use crate::build::listing::{has_extension, is_chart_part};
+use crate::build::repository::directory_of;
+use crate::build::survey::{EntryOrigin, SurveyedEntry};
+use crate::build::{BuildOutput, BuildOwner, DeployedName, is_deployer};
+use crate::diff::Step;
+use crate::diff::handwritten::locate::find_span;
+use crate::diff::handwritten::sides::{FieldLocator, ManifestObject};
+use crate::document::{Node, Source, plain};
+use crate::env::paths;
+use crate::kubernetes::id::ObjectId;
+use crate::kubernetes::tree::ObjectTree;
+
+/// An object with the place that decides its environment.
+#[derive(Clone)]
+pub(super) struct PlacedManifest {
+    pub id: ObjectId,
+    pub object: ManifestObject,
+    pub root: Rc<ManifestRoot>,
+    pub cluster: Option<String>,
+    /// The file that defines it.
+    pub file: PathBuf,
+    /// The nearest changed file that defines or includes it.
+    pub changed_file: Option<PathBuf>,
+}
+
+impl PlacedManifest {
+    fn new(object: ManifestObject, root: &Rc<ManifestRoot>, file: &Path) -> Self {
+        Self {
+            id: ObjectId::in_cluster(&*object.value),
+            object,
+            root: Rc::clone(root),
+            cluster: None,
+            file: file.to_path_buf(),
+            changed_file: None,
+        }
+    }
+
+    pub(super) fn deployers(&self) -> impl Iterator<Item = &ManifestObject> {
+        std::iter::successors(self.object.deployer.as_deref(), |deployer| deployer.deployer.as_deref())
+    }
+
+    pub(super) fn set_metadata(&mut self, key: &str, text: &str) {
+        Rc::make_mut(&mut self.object.value)["metadata"][key] = text.into();
+        self.id = ObjectId::in_cluster(&*self.object.value);
+    }
+}
+
+/// The objects of one entry.
+#[derive(Default)]
+pub(super) struct EntryObjects {
+    pub placed: Vec<PlacedManifest>,
+    /// The deployer of each object.
+    owners: Vec<Option<BuildOwner>>,
+    /// The index of each deployer.
+    deployers: BTreeMap<BuildOwner, usize>,
+}
+
+impl EntryObjects {
+    fn push(&mut self, placed: PlacedManifest, output: &BuildOutput) {
+        self.placed.push(PlacedManifest {
+            cluster: output.cluster.clone(),
+            ..placed
+        });
+        self.owners.push(output.owner.clone());
+    }
+
+    pub(super) fn find_deployer(&self, owner: Option<&BuildOwner>) -> Option<&PlacedManifest> {
+        Some(&self.placed[*self.deployers.get(owner?)?])
+    }
+
+    /// The changed file that is nearest to a file of a build: itself, a Kustomization, or the file of a deployer.
+    pub(super) fn find_change(
+        &self,
+        files: &ChangedFiles<'_>,
+        side: &DeployedSide,
+        output: &BuildOutput,
+        file: &Path,
+    ) -> Option<PathBuf> {
+        let lists = output.notes.kustomizations.iter();
+        let lists = lists.map(|applied| side.repository.path_of(applied.file));
+        // A Kustomization precedes those that it includes, and the last of equal candidates wins.
+        let nearest = lists
+            .filter(|list| files.is_changed(list))
+            .max_by_key(|list| file.starts_with(directory_of(list)));
+        files
+            .if_changed(file)
+            .or_else(|| nearest.map(Path::to_path_buf))
+            .or_else(|| self.find_deployer(output.owner.as_ref())?.changed_file.clone())
+    }
+
+    /// Must follow the charts, because each object gets a copy of its deployer.
+    fn link_deployers(&mut self) {
+        let chains: BTreeMap<usize, Rc<ManifestObject>> = self
+            .deployers
+            .values()
+            .filter_map(|index| Some((*index, self.build_chain(*index)?)))
+            .collect();
+        for index in 0..self.placed.len() {
+            let deployer = self.deployer_of(index).and_then(|deployer| chains.get(&deployer));
+            self.placed[index].object.deployer = deployer.cloned();
+        }
+    }
+
+    fn deployer_of(&self, index: usize) -> Option<usize> {
+        self.deployers.get(self.owners[index].as_ref()?).copied()
+    }
+
+    fn build_chain(&self, deployer: usize) -> Option<Rc<ManifestObject>> {
+        let mut lineage = Vec::new();
+        let mut next = Some(deployer);
+        // A deployer such as `flux-system` applies itself.
+        while let Some(index) = next.filter(|index| !lineage.contains(index)) {
+            lineage.push(index);
+            next = self.deployer_of(index);
+        }
+        lineage.into_iter().rev().fold(None, |above, index| {
+            Some(Rc::new(ManifestObject {
+                deployer: above,
+                ..self.placed[index].object.clone()
+            }))
+        })
+    }
+}
+
+/// The objects of one side.
+pub(super) struct SideObjects {
+    /// In the order of the survey.
+    pub entries: Vec<EntryObjects>,
+    /// The files from which its charts take their values, whether or not they were rendered. These are shown names.
+    pub release_files: BTreeSet<String>,
+    /// The patches of unread objects in the changed files, by file and target.
+    pub lone_patches: BTreeMap<(PathBuf, ObjectId), Vec<PlacedManifest>>,
+}
+
+/// The place of an object in the survey of a side.
+#[derive(Clone, Copy)]
+struct ObjectAddress {
+    entry: usize,
+    output: usize,
+    position: usize,
+}
+
+impl ObjectAddress {
+    fn output(self, side: &DeployedSide) -> &BuildOutput {
+        &side.survey.entries[self.entry].expanded.outputs[self.output]
+    }
+}
+
+/// Gives an unchanged object the same value on both sides, so that the comparison can skip it.
+pub(super) struct ManifestConverter<'a> {
+    files: &'a ChangedFiles<'a>,
+    runs_programs: bool,
+    known: BTreeMap<(ObjectId, Rc<ManifestRoot>), (&'a Node, Rc<Value>)>,
+}
+
+impl<'a> ManifestConverter<'a> {
+    pub(super) const fn new(files: &'a ChangedFiles<'a>, runs_programs: bool) -> Self {
+        Self {
+            files,
+            runs_programs,
+            known: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn convert_side(&mut self, side: &'a Rc<DeployedSide>) -> SideObjects {
+        let files = self.files;
+        let read_file = |path: &Path| read_source(files, side, path);
+        let mut objects = SideObjects {
+            entries: Vec::new(),
+            release_files: BTreeSet::new(),
+            lone_patches: self.list_lone_patches(side),
+        };
+
+        // A plain file finds its ConfigMaps in other plain files. A build must not take those of another build.
+        let is_plain = |entry: &SurveyedEntry| entry.reached.len() == 1;
+        let mut shared_charts = ChartReader::new(files.top, &read_file);
+        for (index, entry) in side.survey.entries.iter().enumerate() {
+            let mut own = self.convert_entry(side, index, &shared_charts, &mut objects.release_files);
+            if is_plain(entry) {
+                add_config_maps(&mut shared_charts, side, entry, &own);
+            } else {
+                let mut charts = ChartReader::new(files.top, &read_file);
+                add_config_maps(&mut charts, side, entry, &own);
+                self.add_charts(&mut own, entry, &charts, &mut objects.release_files);
+            }
+            objects.entries.push(own);
+        }
+        for (entry, own) in side.survey.entries.iter().zip(&mut objects.entries) {
+            if is_plain(entry) {
+                self.add_charts(own, entry, &shared_charts, &mut objects.release_files);
+            }
+            own.link_deployers();
+        }
+        objects
+    }
+
+    fn convert_entry(
+        &mut self,
+        side: &'a Rc<DeployedSide>,
+        index: usize,
+        charts: &ChartReader<'_>,
+        release_files: &mut BTreeSet<String>,
+    ) -> EntryObjects {
+        let entry = &side.survey.entries[index];
+        let root = &side.roots[index];
+        let mut objects = EntryObjects::default();
+        if entry.origin == EntryOrigin::LoneComponent {
+            return objects;
+        }
+
+        for (at, output) in entry.expanded.outputs.iter().enumerate() {
+            if self.files.is_excluded_directory(&output.directory) {
+                continue;
+            }
+            for position in 0..output.objects().len() {
+                let address = ObjectAddress {
+                    entry: index,
+                    output: at,
+                    position,
+                };
+                self.add_object(&mut objects, side, address);
+            }
+            add_helm_charts(&mut objects, side, root, output, charts, release_files);
+            if output.is_printed() {
+                let applied = output.replaced.iter().map(|file| side.repository.path_of(*file));
+                let values = applied.filter(|path| is_values_file(path));
+                release_files.extend(values.map(|path| self.files.names.show(path)));
+            }
+        }
+
+        let is_rendered = entry
+            .expanded
+            .outputs
+            .first()
+            .is_some_and(|it| it.omitted_dependencies.is_empty());
+        if let Some(values) = side.configured_values.get(&**root).filter(|_| !is_rendered)
+            && let Some(stand_in) = charts.read_local_chart(&entry.path.join("Chart.yaml"), values)
+        {
+            release_files.insert(self.files.names.show(values));
+            objects.placed.push(PlacedManifest::new(stand_in, root, values));
+            objects.owners.push(None);
+        }
+        objects
+    }
+
+    fn add_object(&mut self, objects: &mut EntryObjects, side: &'a Rc<DeployedSide>, address: ObjectAddress) {
+        let output = address.output(side);
+        let node = &output.objects()[address.position];
+        // Helm makes a hook or a test anew each time, and does not remove it with the release.
+        let is_hook = node.at("metadata.annotations").child("helm.sh/hook").is_set();
+        if node.text("metadata.name").is_empty() || is_hook && output.find_release(node).is_some() {
+            return;
+        }
+        let written = output.trace_field(&side.repository.sources, node.span);
+        let file = side.repository.path_of(written.file);
+        // Excluding a vendored base must not hide what an overlay does to it.
+        if output.notes.kustomizations.is_empty() && self.files.is_excluded(file) {
+            return;
+        }
+
+        let root = &side.roots[address.entry];
+        let object = ManifestObject {
+            value: self.share_value(node, root),
+            locate: self.trace_object(side, address),
+            deployer: None,
+            charts: Vec::new(),
+        };
+        let placed = PlacedManifest {
+            changed_file: objects.find_change(self.files, side, output, file),
+            ..PlacedManifest::new(object, root, file)
+        };
+        if is_deployer(node) {
+            let owner = BuildOwner::InCluster(output.cluster.clone(), DeployedName::of(node));
+            objects.deployers.insert(owner, objects.placed.len());
+        }
+        objects.push(placed, output);
+    }
+
+    fn share_value(&mut self, node: &'a Node, root: &Rc<ManifestRoot>) -> Rc<Value> {
+        let entry = self.known.entry((ObjectId::in_cluster(node), Rc::clone(root)));
+        let (first, value) = entry.or_insert_with(|| (node, to_value(node)));
+        if std::ptr::eq(*first, node) || *first == node {
+            Rc::clone(value)
+        } else {
+            to_value(node)
+        }
+    }
+
+    /// A field is traced only on demand, because few fields change.
+    fn trace_object(&self, side: &Rc<DeployedSide>, address: ObjectAddress) -> FieldLocator {
+        let side = Rc::clone(side);
+        let names = Rc::clone(&self.files.names);
+        Rc::new(move |steps: &[Step]| {
+            let output = address.output(&side);
+            let span = find_span(&output.objects()[address.position], steps);
+            names.find_line(&side.repository, output.trace_field(&side.repository.sources, span))
+        })
+    }
+
+    /// Adds the values of each chart whose objects are not all known.
+    fn add_charts(
+        &self,
+        objects: &mut EntryObjects,
+        entry: &SurveyedEntry,
+        reader: &ChartReader<'_>,
+        release_files: &mut BTreeSet<String>,
+    ) {
+        for placed in &mut objects.placed {
+            let charts = reader.read_charts(&placed.object);
+            if charts.is_empty() {
+                continue;
+            }
+            release_files.extend(charts.iter().flat_map(|chart| chart.files.clone()));
+            let owner = BuildOwner::InCluster(placed.cluster.clone(), DeployedName::of(&*placed.object.value));
+            if !self.runs_programs || !entry.expanded.installed.contains(&owner) {
+                placed.object.charts = charts;
+            }
+        }
+    }
+
+    fn list_lone_patches(&self, side: &Rc<DeployedSide>) -> BTreeMap<(PathBuf, ObjectId), Vec<PlacedManifest>> {
+        let mut patches: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut seen = BTreeSet::new();
+        for (root, entry) in side.entries().filter(|(_, it)| it.origin != EntryOrigin::LoneComponent) {
+            let outputs = entry.expanded.outputs.iter();
+            for patch in outputs.flat_map(|output| &output.notes.lone_patches) {
+                let file = side.repository.path_of(patch.span.file);
+                if self.files.is_changed(file) && seen.insert(patch.span) {
+                    let placed = PlacedManifest::new(self.convert_patch(side, patch.clone()), root, file);
+                    let key = (placed.file.clone(), placed.id.clone());
+                    patches.entry(key).or_default().push(placed);
+                }
+            }
+        }
+        patches
+    }
+
+    fn convert_patch(&self, side: &Rc<DeployedSide>, patch: Node) -> ManifestObject {
+        let side = Rc::clone(side);
+        let names = Rc::clone(&self.files.names);
+        ManifestObject {
+            value: to_value(&patch),
+            locate: Rc::new(move |steps| names.find_line(&side.repository, find_span(&patch, steps))),
+            deployer: None,
+            charts: Vec::new(),
+        }
+    }
+}
+
+/// Leaves out a namespace that the cluster ignores, so that both engines give the same value.
+fn to_value(node: &Node) -> Rc<Value> {
+    let mut value = plain::json(node);
+    if ObjectId::in_cluster(node).namespace.is_empty()
+        && let Some(metadata) = value.get_mut("metadata").and_then(Value::as_object_mut)
+    {
+        metadata.remove("namespace");
+    }
+    Rc::new(value)
+}
+
+fn read_source(files: &ChangedFiles<'_>, side: &DeployedSide, path: &Path) -> Option<Source> {
+    let target = side.repository.follow_links(path)?;
+    Some(Source::new(
+        files.names.show(&target),
+        side.repository.peek_text(&target)?,
+    ))
+}
+
+fn has_field(side: &DeployedSide, kustomization: u32, key: &str) -> bool {
+    let manifest = side.repository.peek_manifest(side.repository.path_of(kustomization));
+    manifest.first().get(key).is_some()
+}
+
+/// The output of Kustomize contains the generated ConfigMaps themselves.
+fn add_config_maps(reader: &mut ChartReader<'_>, side: &DeployedSide, entry: &SurveyedEntry, objects: &EntryObjects) {
+    for placed in &objects.placed {
+        reader.add_config_map(&placed.object);
+    }
+    let unprinted = entry.expanded.outputs.iter().filter(|output| !output.is_printed());
+    let applied = unprinted.flat_map(|output| &output.notes.kustomizations);
+    for file in BTreeSet::from_iter(applied.map(|applied| applied.file)) {
+        if has_field(side, file, "configMapGenerator") {
+            reader.add_generators(side.repository.path_of(file));
+        }
+    }
+}
+
+/// Adds a stand-in for each item of `helmCharts` that was not rendered.
+fn add_helm_charts(
+    objects: &mut EntryObjects,
+    side: &DeployedSide,
+    root: &Rc<ManifestRoot>,
+    output: &BuildOutput,
+    reader: &ChartReader<'_>,
+    release_files: &mut BTreeSet<String>,
+) {
+    let applied = output.notes.kustomizations.iter();
+    for applied in applied.filter(|applied| has_field(side, applied.file, "helmCharts")) {
+        let file = side.repository.path_of(applied.file);
+        for stand_in in reader.read_helm_charts(file) {
+            release_files.extend(stand_in.charts.iter().flat_map(|chart| chart.files.clone()));
+            let mut omitted = output.omitted_charts.iter();
+            let is_omitted = omitted.any(|(name, _)| name == stand_in.value.text("spec.name"));
+            if output.is_printed() && !is_omitted && output.omitted_dependencies.is_empty() {
+                continue;
+            }
+
+            let mut placed = PlacedManifest::new(stand_in, root, file);
+            let deployer = objects.find_deployer(output.owner.as_ref());
+            let of_deployer = deployer.and_then(|deployer| find_target_namespace(&*deployer.object.value));
+            let namespace = applied.namespace.as_deref().or(of_deployer);
+            if let Some(namespace) = namespace.filter(|_| placed.id.namespace.is_empty()) {
+                placed.set_metadata("namespace", namespace);
+            }
+            objects.push(placed, output);
+        }
+    }
+}
+
+fn is_values_file(path: &Path) -> bool {
+    file_name(path).starts_with("values") && has_extension(path, &["yaml", "yml"])
+}
+
+/// Returns a stand-in for each values file of a local chart that no release has `used`.
+pub(super) fn list_local_charts(
+    files: &ChangedFiles<'_>,
+    side: &DeployedSide,
+    used: &BTreeSet<&String>,
+) -> Vec<PlacedManifest> {
+    let read_file = |path: &Path| read_source(files, side, path);
+    let reader = ChartReader::new(files.top, &read_file);
+    let mut objects = Vec::new();
+    for path in files.selected.iter().filter(|path| is_values_file(path)) {
+        let chart = path.with_file_name("Chart.yaml");
+        let inputs = [path, &chart, &path.with_file_name("values.yaml")];
+        let is_changed = inputs.iter().any(|input| files.is_changed(input));
+        let is_own = side.repository.is_file(path) && !is_chart_part(&side.repository, path);
+        if is_changed && is_own && !used.contains(&files.names.show(path)) {
+            let root = Rc::new(ManifestRoot::Inferred(paths::relative_to(files.top, path)));
+            let stand_in = reader.read_local_chart(&chart, path);
+            objects.extend(stand_in.map(|object| PlacedManifest::new(object, &root, path)));
+        }
+    }
+    objects
+}
