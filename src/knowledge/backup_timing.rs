@@ -1,4 +1,4 @@
-//! Whether a backup schedule starts backups, and how often. `check` and `assess` both ask here.
+//! Whether a backup schedule starts backups, and how often. `check`, `assess` and `diff` all ask here.
 
 use super::cron::{refusal_by_kubernetes, schedule_gap};
 use super::units::Duration;
@@ -12,30 +12,41 @@ pub(crate) enum ScheduleDialect {
     Kubernetes,
     /// The same library with the second as the first field, even if there are only five.
     CloudNativePg,
+    /// Any program. Of six fields, the first is the second.
+    Unknown,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum BackupTiming {
     /// With the longest time between two runs.
     Every(Duration),
-    /// With the reason, as a clause.
+    /// The schedule is well formed, but starts no backups. With the reason, as a clause.
     Never(String),
+    /// With the reason, as a clause. A program of this dialect refuses the schedule, but another program may run it.
+    Unreadable(String),
 }
 
 impl BackupTiming {
     pub(crate) fn read(schedule: &str, dialect: ScheduleDialect) -> Self {
         let fields = Vec::from_iter(schedule.split_whitespace());
-        let has_seconds = dialect == ScheduleDialect::CloudNativePg && !schedule.starts_with('@');
+        let has_seconds = match dialect {
+            ScheduleDialect::Cron | ScheduleDialect::Kubernetes => false,
+            ScheduleDialect::CloudNativePg => !schedule.starts_with('@'),
+            ScheduleDialect::Unknown => fields.len() == 6,
+        };
         let without_seconds = match fields.len() {
             _ if !has_seconds => schedule.to_owned(),
             5 => format!("{} *", fields[1..].join(" ")),
             6 => fields[1..].join(" "),
-            count => return Self::Never(format!("it needs six fields, but has {count}")),
+            count => return Self::Unreadable(format!("it needs six fields, but has {count}")),
         };
 
-        let refusal = refusal_by_kubernetes(&without_seconds).filter(|_| dialect != ScheduleDialect::Cron);
+        let refusal = match dialect {
+            ScheduleDialect::Cron | ScheduleDialect::Unknown => None,
+            ScheduleDialect::Kubernetes | ScheduleDialect::CloudNativePg => refusal_by_kubernetes(&without_seconds),
+        };
         match (schedule_gap(&without_seconds), refusal) {
-            (Err(problem), _) => Self::Never(problem),
+            (Err(problem), _) => Self::Unreadable(problem),
             (Ok(None), _) => Self::Never("its date comes at most once in four years".to_owned()),
             (Ok(Some(_)), Some(problem)) => Self::Never(problem.to_owned()),
             (Ok(Some(gap)), None) => Self::Every(gap),
@@ -45,7 +56,7 @@ impl BackupTiming {
     pub(crate) const fn longest_gap(&self) -> Option<Duration> {
         match self {
             Self::Every(gap) => Some(*gap),
-            Self::Never(_) => None,
+            Self::Never(_) | Self::Unreadable(_) => None,
         }
     }
 }

@@ -22,6 +22,7 @@ pub(crate) mod provisioners;
 pub(crate) mod quantities;
 pub(crate) mod redis_clients;
 pub(crate) mod redis_files;
+pub(crate) mod retention;
 pub mod secrets;
 pub(crate) mod setting;
 pub(crate) mod shell;

@@ -103,7 +103,10 @@ pub(crate) fn stopped_schedule(merged: MergedCluster<'_>) -> Option<Path> {
         return Some(merged.block_field("scheduledBackup.spec.suspend"));
     }
     let timing = BackupTiming::read(spec.field("schedule").as_str()?, ScheduleDialect::CloudNativePg);
-    matches!(timing, BackupTiming::Never(_)).then(|| merged.block_field("scheduledBackup.spec.schedule"))
+    timing
+        .longest_gap()
+        .is_none()
+        .then(|| merged.block_field("scheduledBackup.spec.schedule"))
 }
 
 /// The reason in the `kubernetes` block why the archive cannot be restored.

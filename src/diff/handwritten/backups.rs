@@ -8,9 +8,10 @@ use super::fields::ObjectHazard;
 use super::index::IndexedSide;
 use super::kinds::{backup_row, field_names};
 use super::pods::read_pod;
-use super::settings::is_much_rarer;
-use crate::diff::kubernetes::longest_gap;
+use super::settings::{is_much_rarer, without_random_suffix};
+use crate::diff::kubernetes::read_timing;
 use crate::diff::{Risk, RiskRating};
+use crate::knowledge::backup_timing::BackupTiming;
 use crate::knowledge::catalog::rows::BackupRow;
 use crate::knowledge::image::image_program;
 use crate::knowledge::units::Duration;
@@ -72,9 +73,11 @@ fn texts_of<'a>(values: impl IntoIterator<Item = &'a Value>) -> BTreeSet<String>
 impl ComparedBackup {
     /// `None` if the schedule never runs. One that hagen cannot read is assumed to run.
     fn on_schedule(object: &Value, schedule: &Value) -> Option<Self> {
-        // K8up picks one time within the period of `@daily-random`, and keeps it.
-        let schedule = Value::from(schedule.text("").trim_end_matches("-random"));
-        let gap = longest_gap(object.text("kind"), &schedule).transpose()?.ok();
+        let gap = match read_timing(object.text("kind"), without_random_suffix(schedule.text(""))) {
+            BackupTiming::Every(gap) => Some(gap),
+            BackupTiming::Never(_) => return None,
+            BackupTiming::Unreadable(_) => None,
+        };
         Some(Self { gap, ..Self::default() })
     }
 

@@ -1,17 +1,25 @@
 //! Recognises a weaker backup in a variable or a chart's value, of which only the name says what it does.
 
-use crate::diff::kubernetes::longest_gap;
+use crate::knowledge::backup_timing::{BackupTiming, ScheduleDialect};
 use crate::knowledge::keys::has_word;
-use crate::knowledge::quantities::restic_duration;
+use crate::knowledge::retention::RetentionChange;
 use crate::knowledge::units::Duration;
 
 /// A switch with one of these words in its name does not turn backups on.
 const OTHER_SWITCH_WORDS: &str = "debug disable disabled dry no restore skip";
 const RETENTION_WORDS: &str = "keep retain retention ttl";
+const SCHEDULE_WORDS: &str = "schedule cron";
+/// A setting with one of these words keeps finished Jobs or connections, not backups.
+const OTHER_RETENTION_WORDS: &str = "alive finished job jobs";
 
 /// A run that only moves to another hour or weekday can lengthen one gap, but does not double it.
 pub(super) const fn is_much_rarer(before: Duration, after: Duration) -> bool {
     after.secs() >= 2 * before.secs()
+}
+
+/// K8up picks one time within the period of `@daily-random`, and keeps it.
+pub(super) fn without_random_suffix(schedule: &str) -> &str {
+    schedule.trim_end_matches("-random")
 }
 
 /// Whether a variable with `backup` in its name is a switch that is turned off.
@@ -19,26 +27,55 @@ pub(super) fn turns_backup_off(name: &str, before: &str, after: &str) -> bool {
     before == "true" && after == "false" && !has_word(name, OTHER_SWITCH_WORDS)
 }
 
-/// Says how a setting that belongs to a backup makes it weaker.
+/// Says how a setting that belongs to a backup makes it weaker, or may do so.
 pub(super) fn describe_weaker_backup(name: &str, before: &str, after: &str) -> Option<&'static str> {
-    // Such a setting keeps finished Jobs, not backups.
-    if has_word(name, RETENTION_WORDS) && !has_word(name, "finished job jobs") {
-        return is_shorter(before, after)?.then_some("backups are kept for a shorter time");
+    // Without a value the program's default applies, which hagen does not know.
+    if before.is_empty() || after.is_empty() {
+        return None;
     }
-    let is_rarer = has_word(name, "schedule cron") && is_much_rarer(read_gap(before)?, read_gap(after)?);
-    is_rarer.then_some("backups are taken half as often or less")
+
+    let is_retention = has_word(name, RETENTION_WORDS) && !has_word(name, OTHER_RETENTION_WORDS);
+    let is_schedule = has_word(name, SCHEDULE_WORDS);
+    if is_retention && is_schedule && read_schedule(before).longest_gap().is_some() {
+        // Such a schedule removes old backups, and takes none.
+        None
+    } else if is_retention {
+        describe_retention_change(before, after)
+    } else if is_schedule {
+        describe_schedule_change(before, after)
+    } else {
+        None
+    }
 }
 
-fn is_shorter(before: &str, after: &str) -> Option<bool> {
-    if let Ok(count) = after.parse::<u64>() {
-        // Many tools keep everything for 0.
-        return Some(count > 0 && count < before.parse().ok()?);
+fn describe_retention_change(before: &str, after: &str) -> Option<&'static str> {
+    // A switch such as `keepLocalCopy` sets no period.
+    if after.parse::<bool>().is_ok() {
+        return None;
     }
-    Some(restic_duration(after)? < restic_duration(before)?)
+    match RetentionChange::between(before, after) {
+        RetentionChange::Shorter => Some("backups are kept for a shorter time"),
+        RetentionChange::Incomparable => {
+            Some("backups may be kept for a shorter time; hagen cannot compare the two retentions")
+        }
+        RetentionChange::NotShorter => None,
+    }
 }
 
-fn read_gap(schedule: &str) -> Option<Duration> {
-    let has_seconds = schedule.split_whitespace().count() == 6;
-    let kind = if has_seconds { "ScheduledBackup" } else { "CronJob" };
-    longest_gap(kind, &schedule.into()).ok()?
+fn describe_schedule_change(before: &str, after: &str) -> Option<&'static str> {
+    use BackupTiming::{Every, Never, Unreadable};
+
+    match (read_schedule(before), read_schedule(after)) {
+        (Every(before), Every(after)) => {
+            is_much_rarer(before, after).then_some("backups are taken half as often or less")
+        }
+        (Every(_) | Unreadable(_), Never(_)) => Some("backups are no longer taken, because the schedule never runs"),
+        (Every(_), Unreadable(_)) => Some("backups may no longer be taken; hagen cannot read the new schedule"),
+        // The name also fits settings that are no schedules, such as `scheduleTimeZone`.
+        (Unreadable(_), Every(_) | Unreadable(_)) | (Never(_), _) => None,
+    }
+}
+
+fn read_schedule(schedule: &str) -> BackupTiming {
+    BackupTiming::read(without_random_suffix(schedule), ScheduleDialect::Unknown)
 }

@@ -3,11 +3,11 @@
 use serde_json::Value;
 
 use super::subject::{ChangedField, RiskSubject, StorePart};
-use crate::blueprint::cloudnative::{PLUGIN, read_operator_schedule};
+use crate::blueprint::cloudnative::PLUGIN;
 use crate::blueprint::units::Duration;
 use crate::diff::content::settings::rarer_backups;
 use crate::diff::{Risk, RiskRating};
-use crate::knowledge::cron::schedule_gap;
+use crate::knowledge::backup_timing::{BackupTiming, ScheduleDialect};
 use crate::knowledge::quantities::barman_retention_days;
 use crate::kubernetes::tree::ObjectTree;
 
@@ -46,32 +46,41 @@ pub(super) fn rate_suspension(field: &ChangedField<'_>) -> RiskRating {
         .by("if the apply does not reset the field, set `spec.suspend` to false with `kubectl patch`")
 }
 
-/// The longest time between two runs; `None` if the schedule never runs.
-pub(in crate::diff) fn longest_gap(kind: &str, schedule: &Value) -> Result<Option<Duration>, String> {
-    let text = schedule.text("");
-    // The schedules of CloudNativePG begin with the seconds.
-    match read_operator_schedule(text).filter(|_| kind == "ScheduledBackup") {
-        Some(time) => schedule_gap(time.as_str()),
-        None => schedule_gap(text),
+/// Reads the schedule of an object of this kind.
+pub(in crate::diff) fn read_timing(kind: &str, schedule: &str) -> BackupTiming {
+    if kind != "ScheduledBackup" {
+        return BackupTiming::read(schedule, ScheduleDialect::Cron);
+    }
+    match BackupTiming::read(schedule, ScheduleDialect::CloudNativePg) {
+        // A schedule that lacks the seconds, such as `0 3 * * 0`, still shows how often it is meant to run.
+        BackupTiming::Unreadable(_) => BackupTiming::read(schedule, ScheduleDialect::Cron),
+        timing @ (BackupTiming::Every(_) | BackupTiming::Never(_)) => timing,
     }
 }
 
 /// The longest time between two runs of a CronJob or a ScheduledBackup, if it runs.
 pub(in crate::diff) fn run_interval(object: &Value) -> Option<Duration> {
-    let gap = longest_gap(object.text("kind"), object.at("spec.schedule")).ok()?;
+    let gap = read_timing(object.text("kind"), object.text("spec.schedule")).longest_gap();
     gap.filter(|_| object["spec"]["suspend"] != true)
 }
 
 /// Whether a schedule names a day that does not exist, which is a common way to switch a job off.
 pub(super) fn never_runs(kind: &str, schedule: &Value) -> bool {
-    longest_gap(kind, schedule) == Ok(None)
+    matches!(read_timing(kind, schedule.text("")), BackupTiming::Never(_))
 }
 
 pub(super) fn rate_schedule(field: &ChangedField<'_>) -> Option<RiskRating> {
-    let Some(new) = longest_gap(field.subject.kind, field.after).ok()? else {
-        return stopped_rating(field.subject);
+    let new = match read_timing(field.subject.kind, field.after.text("")) {
+        BackupTiming::Every(gap) => gap,
+        BackupTiming::Never(_) => return stopped_rating(field.subject),
+        BackupTiming::Unreadable(_) => return None,
     };
-    Some(match longest_gap(field.subject.kind, field.before).ok()? {
+    let old = match read_timing(field.subject.kind, field.before.text("")) {
+        BackupTiming::Every(gap) => Some(gap),
+        BackupTiming::Never(_) => None,
+        BackupTiming::Unreadable(_) => return None,
+    };
+    Some(match old {
         Some(old) if new > old && field.subject.part == Some(StorePart::Snapshot) => rarer_backups(),
         Some(old) if new > old => RiskRating::unrated(format!(
             "the longest time between two runs grows from {old:#} to {new:#}; `hagen assess` shows the effect"

@@ -36,7 +36,7 @@ use crate::document::{Path, Source, plain, yaml};
 use crate::render::{ArtifactKind, ArtifactSet, Selection};
 use crate::state::{DryRunResults, Dump, ObjectId as Id, Tree};
 
-pub(super) use backups::{longest_gap, run_interval};
+pub(super) use backups::{read_timing, run_interval};
 pub(super) use cloudnative::archives::ClusterArchive;
 pub(super) use compare::{FieldChange, compare_handwritten};
 #[cfg(feature = "live")]

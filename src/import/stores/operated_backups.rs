@@ -14,7 +14,6 @@ use crate::import::draft::Draft;
 use crate::import::naming::{is_name, unique_name};
 use crate::import::objects::{NamespaceObjects, array_or_empty};
 use crate::import::origins::Origin;
-use crate::knowledge::backup_timing::BackupTiming;
 use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::quantities::postgres_time;
 use crate::scan::stores::model::{
@@ -303,7 +302,7 @@ fn schedule_fault(own: &StoreConversion<'_>, backup: &StoreBackup<'_>, status: &
             at.field,
             "name a method that the Cluster has",
         )
-    } else if let Some(at) = backup.timing().filter(|at| matches!(at.value, BackupTiming::Never(_))) {
+    } else if let Some(at) = backup.timing().filter(|at| at.value.longest_gap().is_none()) {
         fault("its schedule never fires", at.field, "schedule it for every day")
     } else if is_false(status, "LastBackupSucceeded") && !is_backing_up(status) {
         let origin = own

@@ -70,7 +70,7 @@ fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
 /// An error means that no backup is taken, as it does for `hagen assess`. `0 3 * * 0` names a month 0.
 fn five_field_level(schedule: &str) -> Level {
     match BackupTiming::read(schedule, ScheduleDialect::CloudNativePg) {
-        BackupTiming::Never(_) => Level::Error,
+        BackupTiming::Never(_) | BackupTiming::Unreadable(_) => Level::Error,
         BackupTiming::Every(_) => Level::Warning,
     }
 }
@@ -98,11 +98,11 @@ fn five_field_finding(schedule: Stated<&str>, fields: &[&str]) -> Diagnostic {
 }
 
 fn check_schedule(schedule: Stated<&str>, dialect: ScheduleDialect) -> Option<Diagnostic> {
-    let BackupTiming::Never(problem) = schedule.timing(dialect)?.value else {
+    let (BackupTiming::Never(problem) | BackupTiming::Unreadable(problem)) = schedule.timing(dialect)?.value else {
         return None;
     };
     let daily = match dialect {
-        ScheduleDialect::Cron | ScheduleDialect::Kubernetes => "0 3 * * *",
+        ScheduleDialect::Cron | ScheduleDialect::Kubernetes | ScheduleDialect::Unknown => "0 3 * * *",
         ScheduleDialect::CloudNativePg => "0 0 3 * * *",
     };
     Some(

@@ -63,6 +63,51 @@ fn a_change_that_endangers_data_stops() {
 }
 
 #[test]
+fn a_retention_is_compared_in_the_dialect_that_reads_both_values() {
+    const SHORTER: (i32, &str) = (1, "are kept for a shorter time");
+    const INCOMPARABLE: (i32, &str) = (1, "cannot compare the two retentions");
+    const PASSES: (i32, &str) = (0, "only its values");
+    for (before, after, (code, expected)) in [
+        ("30d", "1w", SHORTER),
+        ("720h0m0s", "48h0m0s", SHORTER),
+        ("1y", "6m", SHORTER),
+        ("1w", "48h", SHORTER),
+        ("14", "7", SHORTER),
+        ("0", "7", SHORTER),
+        ("-1", "30d", SHORTER),
+        ("720h", "30m", INCOMPARABLE),
+        ("720h", "0s", INCOMPARABLE),
+        ("30", "30d", INCOMPARABLE),
+        ("30d", "a week", INCOMPARABLE),
+        ("30d", "8w", PASSES),
+        ("30d", "3m", PASSES),
+        ("720h0m0s", "30d", PASSES),
+        ("7", "-1", PASSES),
+        ("false", "true", PASSES),
+    ] {
+        let values = format!("backups: {{retention: {before}}}");
+        check_edit("app", &values, [before, after], code, expected);
+    }
+}
+
+#[test]
+fn a_schedule_must_keep_running() {
+    for (key, before, after, code, expected) in [
+        ("schedule", "0 0 2 * * *", "0 0 2 31 2 *", 1, "never runs"),
+        ("schedule", "0 2 * * *", "0 2 30 2 *", 1, "never runs"),
+        ("schedule", "0 2 * * *", "0 25 * * *", 1, "cannot read the new schedule"),
+        ("schedule", "@daily-random", "@weekly-random", 1, "half as often"),
+        ("schedule", "0 2 30 2 *", "0 2 1 * *", 0, "only its values"),
+        ("schedule", "0 0 2 * * 0", "0 0 2 * * 7", 0, "only its values"),
+        ("scheduleTimeZone", "UTC", "Europe/Berlin", 0, "only its values"),
+        ("retentionSchedule", "@daily", "@weekly", 0, "only its values"),
+    ] {
+        let values = format!("backups: {{{key}: '{before}'}}");
+        check_edit("app", &values, [before, after], code, expected);
+    }
+}
+
+#[test]
 fn a_database_chart_has_a_volume_by_default() {
     let values = "image: {tag: 16.1.0}";
     check_edit("postgresql", values, ["16", "17"], 1, "PostgreSQL");

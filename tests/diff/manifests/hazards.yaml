@@ -289,6 +289,7 @@ backups:
     edit: ["+30 => +2"]
     risk: data-loss
   - {with: web, given: &days ["DB_HOST, value: orders-rw => BACKUP_KEEP_DAYS, value: '30'"], edit: ["30 => 7"], risk: data-loss}
+  - {with: web, given: *days, edit: ["30 => 4w"], risk: data-loss, says: cannot compare the two retentions}
   - {with: web, given: *days, edit: ["30 => 100"], risk: rolling-restart}
   - {with: web, given: ["{labels: {app: web} => {labels: {app: web}, annotations: {backup.velero.io/backup-volumes: files}"], edit: ["backup.velero.io/backup-volumes: files => "], risk: data-loss}
   - {with: velero, edit: [", wiki] => ]"], risk: data-loss, at: includedNamespaces}

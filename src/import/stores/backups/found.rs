@@ -47,7 +47,7 @@ impl FoundBackup {
         }
         match BackupTiming::read(schedule, ScheduleDialect::Kubernetes) {
             BackupTiming::Every(gap) => backup.spec.max_age = Some(gap),
-            BackupTiming::Never(problem) => backup.reject(
+            BackupTiming::Never(problem) | BackupTiming::Unreadable(problem) => backup.reject(
                 &format!("its schedule never fires: {problem}"),
                 "spec.schedule",
                 "use a schedule such as `0 3 * * *`, with numbers for days and months",
