@@ -22,14 +22,18 @@ impl Serialize for Millis {
 }
 
 impl fmt::Display for Millis {
-    /// Exact to a tenth of a second below two minutes, and to a second above.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let unit = if self.0 < 120_000 { 100 } else { 1000 };
-        f.write_str(&Duration::from_millis(self.0.div_ceil(unit).saturating_mul(unit)).human())
+        f.write_str(&self.as_shown().human())
     }
 }
 
 impl Millis {
+    /// Exact to a tenth of a second below two minutes, and to a second above.
+    pub(crate) fn as_shown(self) -> Duration {
+        let unit = if self.0 < 120_000 { 100 } else { 1000 };
+        Duration::from_millis(self.0.div_ceil(unit).saturating_mul(unit))
+    }
+
     /// In whole seconds, minutes or hours, for a summary.
     pub(crate) fn rounded(self, divide: fn(u64, u64) -> u64) -> Self {
         let unit = match self.0 {

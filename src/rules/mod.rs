@@ -9,6 +9,7 @@ pub mod baseline;
 pub mod elsewhere;
 mod evidence;
 pub(crate) mod level;
+mod measure;
 mod merged_clusters;
 pub mod policy;
 mod rego_ids;
@@ -73,7 +74,7 @@ pub fn find(id: &str) -> Option<&'static Rule> {
 
 /// Checks a blueprint and returns the findings in rule order.
 pub fn check(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    check_assessed(&Assessed::new(blueprint)).findings
+    measure::without_measures(check_assessed(&Assessed::new(blueprint)).findings)
 }
 
 pub(crate) struct BlueprintFindings {
@@ -236,6 +237,7 @@ fn merge_repeats(findings: impl Iterator<Item = Diagnostic>) -> Vec<Diagnostic> 
 mod prelude {
     pub(super) use super::evidence::{Premise, check_with};
     pub(super) use super::level::lower;
+    pub(super) use super::measure::{Amount, Measured};
     pub(super) use super::rule::{Check, Group, Rule};
     pub(super) use super::view::View;
     pub(super) use crate::blueprint::Blueprint;

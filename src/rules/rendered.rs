@@ -11,6 +11,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::level::mark_doubted;
+use super::measure::without_measures;
 use super::merged_clusters::{check_merged_clusters, is_below};
 use super::{check_rendered, find};
 use crate::blueprint::{Blueprint, Service};
@@ -28,7 +29,7 @@ pub fn check(
     known: &[Diagnostic],
     foreign: bool,
 ) -> Vec<Diagnostic> {
-    check_owned(blueprint, document, set.clone(), known, foreign)
+    without_measures(check_owned(blueprint, document, set.clone(), known, foreign))
 }
 
 /// The same for a caller that is done with the files. Their texts are then in memory only once.

@@ -105,6 +105,91 @@ fn a_number_may_get_better_but_not_worse() {
     }
 }
 
+/// Checks that each value in place of `VALUE` is worse than the one before it, and better than the one after it.
+#[track_caller]
+fn check_order(rule: &str, template: &str, values: &[&str]) {
+    let (file, command) = if template.contains("kind: Overlay") {
+        ("b/over.yaml", BLUEPRINT)
+    } else {
+        ("k8s/a.yaml", FILES)
+    };
+    let is_new = |before: &str, after: &str| {
+        let base = ("b/base.yaml", include_str!("../rules/base.yaml"));
+        let shell = commit(&[base, (file, &template.replace("VALUE", before))]);
+        shell.write(file, &template.replace("VALUE", after));
+        shell.run(command).out.contains(&format!("[{rule}]"))
+    };
+    for pair in values.windows(2) {
+        assert!(is_new(pair[0], pair[1]), "{rule} misses {pair:?}");
+        assert!(!is_new(pair[1], pair[0]), "{rule} reports the reverse of {pair:?}");
+    }
+}
+
+fn cluster_with(parameter: &str) -> String {
+    format!(
+        "apiVersion: postgresql.cnpg.io/v1
+kind: Cluster
+metadata: {{name: db, namespace: shop}}
+spec:
+  instances: 3
+  storage: {{size: 10Gi}}
+  backup: {{barmanObjectStore: {{destinationPath: 's3://backups'}}}}
+  postgresql: {{parameters: {{{parameter}: 'VALUE'}}}}
+"
+    )
+}
+
+fn overlay_with(fields: &str) -> String {
+    format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{fields}\n")
+}
+
+fn application_with(pod_fields: &str) -> String {
+    application("web", 3, "1.0").replace("      containers:", &format!("      {pod_fields}\n      containers:"))
+}
+
+#[test]
+fn no_limit_is_worse_than_every_limit() {
+    let slots = ["120GB", "1TB", "-1"];
+    check_order("PG026", &cluster_with("max_slot_wal_keep_size"), &slots);
+    let overlay = overlay_with("postgres: {main: {parameters: {max_slot_wal_keep_size: VALUE}}}");
+    check_order("PG026", &overlay, &slots);
+
+    check_order("PG015", &cluster_with("archive_timeout"), &["1h", "2h", "0"]);
+
+    let parameters = "synchronous_commit: remote_apply, max_standby_streaming_delay: VALUE";
+    let overlay = overlay_with(&format!("postgres: {{main: {{parameters: {{{parameters}}}}}}}"));
+    check_order("PG011", &overlay, &["30s", "5min", "-1"]);
+
+    let pods = application_with("tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists VALUE}]");
+    let limits = [", tolerationSeconds: 600", ", tolerationSeconds: 900", ""];
+    check_order("K8022", &pods, &limits);
+}
+
+#[test]
+fn a_measure_follows_the_harm_and_not_the_first_number_that_is_shown() {
+    check_order("PG104", &cluster_with("max_wal_size"), &["12GB", "20GB"]);
+
+    let patroni = "scope: orders\nname: orders-1\nbootstrap:\n  dcs:\n    loop_wait: VALUE\n";
+    check_order("PG001", patroni, &["15", "20"]);
+
+    let hook = "lifecycle: {preStop: {sleep: {seconds: VALUE}}}\n          ports:";
+    let pods = application("web", 3, "1.0").replacen("ports:", hook, 1);
+    check_order("K8021", &pods, &["40", "60"]);
+    check_order("K8020", &pods, &["4", "1"]);
+
+    let quota = "---\napiVersion: v1\nkind: ResourceQuota\nmetadata: {name: all, namespace: shop}\n\
+                 spec: {hard: {requests.cpu: 100m}}\n";
+    let pods = application("web", 3, "1.0").replace("50m", "VALUE") + quota;
+    check_order("K8014", &pods, &["100m", "200m"]);
+}
+
+#[test]
+fn a_missed_objective_may_get_closer() {
+    let overlay = include_str!("../rules/TG001/fail-slow-provider.yaml");
+    check_order("TG001", &overlay.replace("4h", "VALUE"), &["50m", "4h", "3d"]);
+    check_order("TG001", &overlay.replace("30m", "VALUE"), &["3h", "150m"]);
+}
+
 #[test]
 fn an_old_duplicate_key_passes_until_its_level_rises() {
     let old = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a: x\n  b: blue\n  a: x\n";

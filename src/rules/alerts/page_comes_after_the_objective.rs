@@ -146,6 +146,7 @@ fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster:
             cluster.name
         ),
     )
+    .worse_if_higher(sum)
     .also(
         Place::Value(path!["monitoring", "interval"]),
         format!("{:#} between scrapes", monitoring.interval),

@@ -22,7 +22,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::blueprint::units::humanize_duration;
+use crate::blueprint::units::Duration;
 use crate::document::Node;
 use crate::knowledge::quantities::prometheus_duration;
 use crate::rules::prelude::*;
@@ -52,11 +52,9 @@ fn find_delayed_pages(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in paging().filter(|alert| alert.series().all(|series| shows_outage(&series.name))) {
         let times = alert.node.get("for").into_iter().chain(alert.group.get("interval"));
         for (node, time) in times.filter_map(|node| long_time(node, LONG_HOLD_MINUTES)) {
-            findings.push(delay_finding(
-                node,
-                format!("`{}` pages only after {time}", alert.name),
-                "set it to `5m` or less",
-            ));
+            let title = format!("`{}` pages only after {time:#}", alert.name);
+            let finding = delay_finding(node, title, "set it to `5m` or less");
+            findings.push(finding.identified_by(&["alert", alert.name]).worse_if_higher(time));
         }
     }
     for routing in view.routings() {
@@ -81,11 +79,8 @@ fn check_route<'a>(routing: &AlertRouting<'a>, route: &AlertRoute<'a>, findings:
     let wait = routing.ancestry(route).find_map(|own| own.node.get("group_wait"));
     if let Some((node, time)) = wait.and_then(|node| long_time(node, LONG_WAIT_MINUTES)) {
         let fix = "set `group_wait: 30s` in the route of the pager";
-        findings.push(delay_finding(
-            node,
-            format!("critical alerts wait {time} before they page"),
-            fix,
-        ));
+        let finding = delay_finding(node, format!("critical alerts wait {time:#} before they page"), fix);
+        findings.push(finding.identified_by(&["group_wait"]).worse_if_higher(time));
     }
     if let Some(node) = ["mute_time_intervals", "active_time_intervals"]
         .iter()
@@ -100,9 +95,9 @@ fn check_route<'a>(routing: &AlertRouting<'a>, route: &AlertRoute<'a>, findings:
     }
 }
 
-fn long_time(node: &Node, minutes: u64) -> Option<(&Node, String)> {
-    let text = text_at(node, &[])?;
-    (prometheus_duration(text)?.as_secs() >= minutes * 60).then(|| (node, humanize_duration(text)))
+fn long_time(node: &Node, minutes: u64) -> Option<(&Node, Duration)> {
+    let time = Duration::from_secs(prometheus_duration(text_at(node, &[])?)?.as_secs());
+    (time.minutes() >= minutes).then_some((node, time))
 }
 
 fn delay_finding(node: &Node, title: String, fix: &str) -> Diagnostic {

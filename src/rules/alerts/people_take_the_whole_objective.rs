@@ -167,6 +167,9 @@ fn check_response_time(
             Place::Value(decide.1),
             format!("after {what}, responding and deciding use up the RTO of {:#}", rto.0),
         )
+        .identified_by(&[what])
+        .worse_if_higher(decide.0)
+        .worse_if_lower(rto.0)
         .label(format!("{:#} to decide", decide.0))
         .also(Place::Value(respond.1.clone()), format!("{:#} to respond", respond.0))
         .also(Place::Value(rto.1), format!("the RTO: {:#}", rto.0))

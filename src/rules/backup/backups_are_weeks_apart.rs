@@ -79,6 +79,8 @@ fn check_gaps(schedules: &[Stated<&str>]) -> Option<Diagnostic> {
             days.place(),
             format!("up to {} days pass between two backups", days.value),
         )
+        .identified_by(&["backups"])
+        .worse_if_higher(days.value)
         .because("a restore must replay the changes of all those days, or loses them")
         .fix("schedule a backup for every day"),
     )
@@ -97,6 +99,8 @@ fn find_rare_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 Place::Span(job.span),
                 format!("up to {} days pass between two {what}", gap.days()),
             )
+            .identified_by(&[what])
+            .worse_if_higher(gap.days())
             .because("a restore must replay the changes of all those days, or loses them")
             .fix("schedule a backup for every day, and a full one for every week");
         view.mark_doubted(&mut finding, doubt);

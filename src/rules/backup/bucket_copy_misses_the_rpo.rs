@@ -51,7 +51,7 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
         };
         let own = |time| format!("set `objectives: {{rpo: {time}}}` in `{item}`");
-        let (field, rpo, why, fix) = match (&bucket.copy, rpo(Scenario::RegionLoss), bucket.replicate_within) {
+        let (field, loss, rpo, why, fix) = match (&bucket.copy, rpo(Scenario::RegionLoss), bucket.replicate_within) {
             (Some(schedule), ..) => {
                 let gap = longest_gap(schedule);
                 let Some(rpo) = rpo(Scenario::DataCorruption).filter(|rpo| rpo.time < gap) else {
@@ -59,6 +59,7 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 };
                 (
                     "copy",
+                    Amount::from(gap),
                     rpo,
                     format!("up to {gap:#} pass between two backups"),
                     "run the `copy` more often, or give the bucket a longer `objectives.rpo`".to_owned(),
@@ -66,6 +67,7 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             }
             (None, Some(rpo), Some(time)) if rpo.time < time => (
                 "replicateWithin",
+                Amount::from(time),
                 rpo,
                 format!("the provider only guarantees replication within {time:#}"),
                 own(time),
@@ -78,6 +80,7 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 let fix = format!("set `replicateWithin: 15m`{}", more.unwrap_or_default());
                 (
                     "replicateTo",
+                    Amount::Unbounded,
                     rpo,
                     "nothing limits the lag of the replica".to_owned(),
                     fix,
@@ -90,6 +93,9 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Value(at.key(field)),
                 format!("`{name}` may lose more than {:#} of objects", rpo.time),
             )
+            .identified_by(&[name.as_str()])
+            .worse_if_higher(loss)
+            .worse_if_lower(rpo.time)
             .also(Place::Value(rpo.at), "the RPO")
             .because(why)
             .fix(fix),

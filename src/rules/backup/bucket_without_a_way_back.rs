@@ -67,6 +67,7 @@ fn find_buckets_without_versions(blueprint: &Blueprint, findings: &mut Vec<Diagn
                     Place::Value(at.key("versions")),
                     format!("the versions of `{name}` expire before damage is noticed"),
                 )
+                .worse_if_lower(kept)
                 .also(
                     Place::Value(path!["operations", "noticeCorruption"]),
                     "damage may go unnoticed this long",

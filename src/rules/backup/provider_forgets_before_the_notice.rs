@@ -76,6 +76,7 @@ fn find_short_provider_retention(blueprint: &Blueprint, findings: &mut Vec<Diagn
                     store.name
                 ),
             )
+            .worse_if_lower(kept)
             .label(format!("kept for {kept:#}"))
             .also(
                 Place::Value(path!["operations", "noticeCorruption"]),

@@ -112,6 +112,7 @@ fn check_retention(at: &Path, period: Duration, interval: Option<Interval>) -> O
             )),
         None if period <= TWO_HOURS => RULE
             .finding(place, format!("`{at}` is only {period:#}"))
+            .identified_by(&["short period", &at.to_string()])
             .because("this period may end before you can detect a data loss and restore (X-PG-4)"),
         None => return None,
     };
@@ -119,7 +120,7 @@ fn check_retention(at: &Path, period: Duration, interval: Option<Interval>) -> O
         lower(&mut finding, Level::Warning, "this period may be intended");
     }
     Some(
-        finding.fix(
+        finding.worse_if_lower(period).fix(
             period
                 .months_help()
                 .unwrap_or_else(|| format!("set it to `{enough}d` or more")),
@@ -139,6 +140,7 @@ fn find_retention_below_interval_in_files(view: &View<'_>, findings: &mut Vec<Di
             let title = format!("the retention of repo{number} is shorter than the time between two full backups");
             Some(
                 RULE.finding_as(Level::Warning, at, title)
+                    .worse_if_lower(days)
                     .also(Place::Span(job.span), format!("up to {gap:#} apart"))
                     .because(format!(
                         "the retention is under {gap:#}, so the newest full backup may be the only one left (X-PG-4)"
@@ -161,6 +163,7 @@ fn find_retention_below_interval_in_stores(view: &View<'_>, findings: &mut Vec<D
         let title = format!("`{}` is shorter than the time between two full backups", kept.field);
         (u64::from(days) < gap.days()).then(|| {
             RULE.finding_as(Level::Warning, kept.place(), title)
+                .worse_if_lower(days)
                 .also(Place::Span(backup.span), format!("up to {gap:#} apart"))
                 .because(format!(
                     "the retention is under {gap:#}, so the newest full backup may be the only one left (X-PG-4)"
@@ -177,6 +180,7 @@ fn check_ttl(velero: &VeleroSchedule<'_>) -> Option<Diagnostic> {
     if let Some(days) = velero.ttl_in_days() {
         return Some(
             RULE.finding(ttl.place(), "Velero cannot read a `ttl` in days")
+                .worse_if_lower(u32::from(days))
                 .because("the largest unit of its durations is the hour")
                 .fix(format!("set it to `{}h`", u32::from(days) * 24)),
         );
@@ -190,6 +194,7 @@ fn check_ttl(velero: &VeleroSchedule<'_>) -> Option<Diagnostic> {
     );
     Some(
         RULE.finding(ttl.place(), title)
+            .worse_if_lower(kept)
             .also(schedule.place(), format!("up to {gap:#} apart"))
             .because(format!(
                 "{kept:#} ≤ {gap:#}, and Velero deletes even the last backup (X-PG-4)"

@@ -93,6 +93,7 @@ fn retention_finding(name: &str, at: &Path, retention: Duration, notice: Duratio
         Place::Value(at.clone()),
         format!("all good backups of `{name}` may expire before a mistake is noticed"),
     )
+    .worse_if_lower(retention)
     .label(format!("kept for {retention:#}"))
     .also(
         Place::Value(path!["operations", "noticeCorruption"]),

@@ -83,6 +83,9 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Value(path!["redis", redis.name, "backup", "snapshot"]),
                 format!("a restore of `{}` loses more than {:#}", redis.name, rpo.time),
             )
+            .identified_by(&[&redis.name])
+            .worse_if_higher(gap)
+            .worse_if_lower(rpo.time)
             .label(format!("up to {gap:#} apart"))
             .also(
                 Place::Value(rpo.at),

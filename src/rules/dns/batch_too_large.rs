@@ -57,6 +57,8 @@ fn find_oversized_batches(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 Place::Span(changes.span),
                 format!("a batch of {count} {what} is too large"),
             )
+            .identified_by(&[what])
+            .worse_if_higher(count)
             .label("all in one request")
             .because(format!(
                 "Route 53 accepts at most {most} {what} per request, and an UPSERT counts twice (F-DN-12)"

@@ -105,6 +105,9 @@ fn check_record(blueprint: &Blueprint, record: &Record<'_>, rto: &DeclaredTarget
                 rto.value
             ),
         )
+        .identified_by(&["failover"])
+        .worse_if_higher(takes)
+        .worse_if_lower(rto.value)
         .label(format!("{} × {:#}", health.failures, health.interval))
         .also(
             Place::Value(at.key("failures")),
@@ -146,6 +149,8 @@ fn find_slow_dns_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagnost
             .assignment(check.origin.spell("RequestInterval", "request_interval"), 10);
         let mut finding = RULE
             .finding(failures.place(), title)
+            .identified_by(&["health check", &check.label()])
+            .worse_if_higher(detection)
             .label(format!("{} failures in a row", failures.value))
             .because("clients go to the failed endpoint for that time, and then for the TTL (X-DN-1, X-DN-2)")
             .fix(format!(
@@ -186,6 +191,8 @@ fn check_ttl<'a>(files: &View<'a>, record: &ZoneRecord<'a>) -> Option<Diagnostic
     );
     Some(
         RULE.finding(ttl.place(), title)
+            .identified_by(&["TTL", &record.label()])
+            .worse_if_higher(ttl.value)
             .label("resolvers cache the answer this long")
             .also(record.routing.place(), "the answer changes in an outage")
             .because(format!(

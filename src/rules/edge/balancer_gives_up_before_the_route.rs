@@ -96,6 +96,8 @@ fn find_routes_above_idle_timeout(blueprint: &Blueprint, findings: &mut Vec<Diag
                     service.name
                 ),
             )
+            .worse_if_higher(route.timeout)
+            .worse_if_lower(most)
             .label(format!("{:#} > {most:#}", route.timeout))
             .also(Place::Value(place.clone()), "selects the load balancer")
             .because(why)
@@ -135,6 +137,8 @@ fn find_routes_above_idle_timeout_in_files(files: &View<'_>, findings: &mut Vec<
                         route.name().escape_debug()
                     ),
                 )
+                .worse_if_higher(timeout)
+                .worse_if_lower(idle)
                 .label(format!("{timeout:#} > {idle:#}"))
                 .also(gateway.place(), "selects the load balancer")
                 .because(format!(

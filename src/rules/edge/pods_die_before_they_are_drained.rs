@@ -84,6 +84,7 @@ fn check_delay(files: &View<'_>, group: &AwsTargetGroup<'_>, findings: &mut Vec<
                 service.name().escape_debug()
             ),
         )
+        .worse_if_higher(delay.unsigned_abs())
         .label(format!("{delay} s{suffix}"))
         .also(
             at.map_or_else(|| pods.object.place(), |node| Place::Span(node.span)),

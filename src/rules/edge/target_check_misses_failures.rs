@@ -81,6 +81,8 @@ fn check_detection(group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
     let at = interval_at.or(threshold_at).filter(|_| seconds > LONGEST_DETECTION)?;
     Some(
         check_finding(group, at, &format!("needs {seconds} s to notice a failed target"))
+            .identified_by(&["detection", group.object.name()])
+            .worse_if_higher(seconds)
             .label(format!("{threshold} checks, {interval} s apart"))
             .because("the target gets requests for that time, unless Kubernetes removes it first (X-LB-1, X-LB-3)")
             .fix(format!("set `{}` to 10 and `{}` to 2", keys[0].0, keys[1].0)),

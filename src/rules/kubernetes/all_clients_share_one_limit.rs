@@ -61,11 +61,14 @@ fn find_shared_client_limits(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             if value == "0" {
                 continue;
             }
+            // ingress-nginx ignores a limit that is not a number.
+            let limit = value.parse().map_or(Amount::Unbounded, Amount::Finite);
             let finding = RULE
                 .finding(
                     Place::Span(entry.value.span),
                     format!("all clients of `{}` share one `{name}`", ingress.name().escape_debug()),
                 )
+                .worse_if_lower(limit)
                 .label("counted by the load balancer's address")
                 .fix(
                     "set `use-forwarded-headers: \"true\"` and `proxy-real-ip-cidr` in the controller's ConfigMap, \

@@ -86,6 +86,8 @@ fn find_high_cpu_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
                     service.name
                 ),
             )
+            .identified_by(&[&service.name])
+            .worse_if_higher(degraded_load(target, zones))
             .label(format!("{target} with {zones} zones"))
             .also(
                 Place::Value(path!["regions", region.name, "zones"]),
@@ -104,15 +106,19 @@ fn find_high_cpu_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
     }
 }
 
-/// Formats the utilization after the loss of one zone. Rounds up to 0.1%, so that an overload never shows as 100%.
-fn format_degraded_load(target: Percent, zones: u64) -> String {
+/// The utilization after the loss of one zone, in tenths of a percent. Rounds up, so that an overload never shows as
+/// 100%.
+fn degraded_load(target: Percent, zones: u64) -> u64 {
     const TENTH: u64 = 100_000;
     let left = zones.saturating_sub(1).max(1);
-    let tenths = target
+    target
         .micro()
         .saturating_mul(zones)
-        .div_ceil(left.saturating_mul(TENTH));
-    format!("{}%", exact_decimal(tenths, 10))
+        .div_ceil(left.saturating_mul(TENTH))
+}
+
+fn format_degraded_load(target: Percent, zones: u64) -> String {
+    format!("{}%", exact_decimal(degraded_load(target, zones), 10))
 }
 
 fn find_high_cpu_targets_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
@@ -157,6 +163,8 @@ fn check_metric(
                 scaler.name.escape_debug()
             ),
         )
+        .identified_by(&[scaler.name])
+        .worse_if_higher(degraded_load(percent, ZONES.unsigned_abs()))
         .label(if metric.is_default {
             format!("no metric is set; the default is {target}% of the CPU request")
         } else {

@@ -27,7 +27,7 @@
 //! # Source
 //! X-K8-5, F-K8-01, F-K8-02: Kubernetes, Nodes; Taints and Tolerations.
 
-use super::objects::{list_at, number_at_or, text_at};
+use super::objects::{int_at, list_at, number_at_or, text_at};
 use super::workloads::{object_label, workloads};
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::service::{START, node_detection_time};
@@ -82,6 +82,9 @@ fn find_long_tolerations(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
                     service.name
                 ),
             )
+            .identified_by(&[&service.name])
+            .worse_if_higher(toleration)
+            .worse_if_lower(rto)
             .label(format!("{toleration:#} until it is replaced"))
             .also(
                 Place::Value(path!["platform", "kubernetes", "version"]),
@@ -116,11 +119,14 @@ fn find_long_tolerations_in_files(files: &View<'_>, findings: &mut Vec<Diagnosti
         });
         let Some(toleration) = too_long else { continue };
         let seconds = toleration.get("tolerationSeconds");
+        let limit = int_at(toleration, &["tolerationSeconds"]);
+        let limit = limit.map_or(Amount::Unbounded, |limit| limit.unsigned_abs().into());
         findings.push(
             RULE.finding(
                 Place::Span(seconds.unwrap_or(toleration).span),
                 format!("pods of `{}` stay bound to a lost node", object_label(workload.object)),
             )
+            .worse_if_higher(limit)
             .label(if seconds.is_some() {
                 "longer than the default of 300 s"
             } else {

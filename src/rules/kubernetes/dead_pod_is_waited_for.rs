@@ -82,6 +82,8 @@ fn check_timeout(
                 object.name().escape_debug()
             ),
         )
+        .identified_by(&[object.name()])
+        .worse_if_higher(seconds.unsigned_abs())
         .label(format!("{seconds} s > {DEFAULT_TIMEOUT} s"))
         .because(format!(
             "a request to a lost node waits for the connect timeout on each of {tries} tries: up to {} s (R-K8-32)",

@@ -319,6 +319,8 @@ fn check_image(object: Object<'_>, image: &Node, replaced: &[&str], files: &View
     if !whole && (TOOLS.contains(&last) || last == name && !OFFICIAL.contains(&name)) {
         return None;
     }
+    // A channel such as `stable` is not pinned either, but it moves less often.
+    let follows_every_push = tag.is_none_or(|tag| tag == "latest");
     let (label, why) = match tag {
         Some(tag) if tag != "latest" => (
             "changes with every build",
@@ -342,6 +344,7 @@ fn check_image(object: Object<'_>, image: &Node, replaced: &[&str], files: &View
                 name.escape_debug()
             ),
         )
+        .worse_if_higher(u32::from(follows_every_push))
         .label(label)
         .because(format!(
             "{why}; a rollback or rebuild does not restore the previous image (R-K8-02)"

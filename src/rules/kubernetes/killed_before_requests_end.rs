@@ -96,6 +96,7 @@ fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                 Place::Value(at.key("grace")),
                 format!("`{}` is killed before its requests have ended", service.name),
             )
+            .worse_if_lower(grace)
             .label(format!("{grace:#} and then SIGKILL"))
             .also(
                 Place::Value(at.key("drain")),
@@ -182,6 +183,7 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                     object_label(workload.object)
                 );
                 RULE.finding(Place::Span(hook.node.span), title)
+                    .worse_if_higher(from_secs(seconds.saturating_sub(grace)))
                     .label(format!("sleeps for {seconds} s"))
                     .because(format!(
                         "the grace period of {grace} s includes the hook, so no time is left to shut down (X-K8-9)"
@@ -204,6 +206,7 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                     object_label(workload.object)
                 ),
             )
+            .worse_if_lower(from_secs(grace))
             .label(if written.is_some() {
                 format!("{grace} s and then SIGKILL")
             } else {

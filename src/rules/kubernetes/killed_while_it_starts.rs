@@ -87,6 +87,7 @@ fn find_short_startup_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
                 Place::Value(place),
                 format!("`{}` may be killed during startup", service.name),
             )
+            .worse_if_lower(startup_limit)
             .label(format!("gives up after {startup_limit} s"))
             .because(format!(
                 "{delay} s + {failures} × {period} s = {startup_limit} s, and startup takes up to {start:#} (X-K8-1)"
@@ -151,6 +152,7 @@ fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagn
             };
             let mut found = RULE
                 .finding(live.place(), format!("`{container_name}` may be killed during startup"))
+                .worse_if_lower(startup_limit)
                 .label(format!(
                     "gives up after {startup_limit} s{}",
                     if startup.is_some() {

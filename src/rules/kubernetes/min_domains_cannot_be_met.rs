@@ -97,6 +97,7 @@ fn check_zone_count(workload: &ManifestWorkload<'_>, constraint: &Node) -> Optio
                 object_label(workload.object)
             ),
         )
+        .worse_if_higher(domains.unsigned_abs())
         .label(format!("{domains} zones are needed"))
         .also(most.place, most.label)
         .also(

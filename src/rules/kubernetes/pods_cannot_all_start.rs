@@ -237,6 +237,9 @@ impl<'a> StartingPods<'a> {
             if limit.pods < self.least { "min" } else { "max" }
         ];
         RULE.finding_as(level, Place::Value(count), title)
+            .worse_if_lower(limit.pods)
+            .worse_if_higher(self.least)
+            .worse_if_higher(self.most)
             .label(format!(
                 "only {} of {} pods can be relied on to start",
                 limit.pods, self.most
@@ -267,6 +270,7 @@ fn check_pool(pool: &[&StartingPods<'_>]) -> Option<Diagnostic> {
             Place::Key(at),
             format!("the pods of this node pool cannot all start in {}", region.name),
         )
+        .worse_if_higher(needed - count)
         .label(format!("{} services select it", pool.len()))
         .also(Place::Key(path!["regions", region.name, "nodes"]), "the size of a node")
         .because(format!(

@@ -94,6 +94,8 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
             let shown = |amount: u64| format_amount(amount, unit_size);
             let finding = |title: String| {
                 RULE.finding(Place::Value(path!["regions", region.name, "nodes"]), title)
+                    .worse_if_lower(count)
+                    .worse_if_lower(all)
                     .label(format!("{count} nodes have {} {unit}", shown(all)))
             };
             if most.saturating_add(stores) > all {
@@ -190,6 +192,11 @@ fn format_amount(amount: u64, unit_size: u64) -> String {
     }
 }
 
+/// Converts a Kubernetes quantity. A negative quantity counts as 0.
+fn in_thousandths(quantity: i128) -> u64 {
+    u64::try_from(quantity.max(0) / (ONE / 1000)).unwrap_or(u64::MAX)
+}
+
 fn find_exceeded_quotas(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut by_namespace = BTreeMap::<&str, Vec<_>>::new();
     for workload in workloads(files) {
@@ -237,7 +244,7 @@ fn find_exceeded_quotas(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             } else {
                 ("", 1000)
             };
-            let needed = format_amount(u64::try_from(needed / (ONE / 1000)).unwrap_or(u64::MAX), unit_size);
+            let needed = format_amount(in_thousandths(needed), unit_size);
             let title = format!(
                 "the pods exceed `{}` of the quota `{}`",
                 entry.key.escape_debug(),
@@ -245,6 +252,8 @@ fn find_exceeded_quotas(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             );
             let mut found = RULE
                 .finding_as(level, Place::Span(entry.value.span), title)
+                .worse_if_higher(in_thousandths(least.saturating_sub(allowed)))
+                .worse_if_higher(in_thousandths(most.saturating_sub(allowed)))
                 .label(format!("the workloads need {needed}{unit} at their {size}"))
                 .because("the API server refuses every pod beyond the quota (R-K8-14)")
                 .fix("raise the quota, with room for the extra pods of a rollout");

@@ -68,6 +68,8 @@ fn find_replicas_capped_by_affinity(files: &View<'_>, findings: &mut Vec<Diagnos
                     object_label(workload.object)
                 ),
             )
+            .identified_by(&[&object_label(workload.object)])
+            .worse_if_higher(count.unsigned_abs())
             .label("one pod in each zone")
             .also(most.place, most.label)
             .because(format!(

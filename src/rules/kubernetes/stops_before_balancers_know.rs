@@ -98,6 +98,7 @@ fn find_short_drains(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Value(at.key("shutdown").key("drain")),
                 format!("`{}` stops while it still receives requests", service.name),
             )
+            .worse_if_lower(drain)
             .label(format!("{drain:#} after it is told to stop"))
             .also(place, who)
             .because(format!(
@@ -126,6 +127,7 @@ fn find_short_drains_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
         if !hooks.iter().map(PreStop::duration).all(is_too_short) {
             continue;
         }
+        let longest_sleep = hooks.iter().filter_map(PreStop::duration).max();
         let path = ["spec", "terminationGracePeriodSeconds"];
         let Some(grace) = number_at_or(workload.template, &path, 30) else {
             continue;
@@ -157,6 +159,7 @@ fn find_short_drains_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
                     object_label(workload.object)
                 ),
             )
+            .worse_if_lower(longest_sleep.unwrap_or(Duration::from_secs(0)))
             .label(label)
             .also(sender, sender_label)
             .because(

@@ -89,6 +89,8 @@ fn find_shared_single_node_volumes(files: &View<'_>, findings: &mut Vec<Diagnost
                         object_label(workload.object)
                     ),
                 )
+                .identified_by(&[&object_label(workload.object)])
+                .worse_if_higher(most.count.unsigned_abs())
                 .label("each of them mounts it")
                 .also(Place::Span(single.mode.span), "only one node can mount it")
                 .also(most.place, most.label)

@@ -60,6 +60,7 @@ fn find_too_few_pods_after_zone_loss(blueprint: &Blueprint, findings: &mut Vec<D
                     service.name
                 ),
             )
+            .worse_if_lower(left)
             .label(format!("{left} of {min} are left with {zones} zones"))
             .also(
                 Place::Value(at.key("load")),

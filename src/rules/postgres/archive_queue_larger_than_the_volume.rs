@@ -60,6 +60,7 @@ fn find_oversized_archive_queues(files: &View<'_>, findings: &mut Vec<Diagnostic
                 Place::Span(entry.value.span),
                 "the disk is full before the limit is reached",
             )
+            .worse_if_higher(most)
             .label(format!("up to {most} of WAL can be queued"))
             .also(place, format!("on a volume of {size}"))
             .because(

@@ -87,11 +87,14 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                     Place::Value(at),
                     format!("WAL of `{}` may stay unarchived indefinitely", cluster.name),
                 )
+                .identified_by(&[&cluster.name])
+                .worse_if_higher(Amount::Unbounded)
                 .because(
                     "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
                 )
                 .fix(suggest_without_rpo(key));
             if let Some(rpo) = rpo {
+                finding = finding.worse_if_lower(rpo.time);
                 finding = finding.fix(suggest_fix(key, &loss, rpo.time, scenario_name(rpo.scenario)));
                 let what = format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario));
                 finding = finding.also(Place::Value(rpo.at), what);
@@ -120,6 +123,9 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         };
         let mut finding = RULE
             .finding_as(Level::Error, Place::Value(at), title)
+            .identified_by(&[&cluster.name])
+            .worse_if_higher(timeout)
+            .worse_if_lower(rpo.time)
             .label(format!("{timeout:#} until a segment is closed"))
             .also(
                 Place::Value(rpo.at),
@@ -171,6 +177,8 @@ fn find_slow_archiving_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>
         let place = timeout.map_or_else(|| mode.place(), super::config_files::PgFileSetting::place);
         let finding = RULE
             .finding(place, "WAL may stay unarchived indefinitely")
+            .identified_by(&["archive_timeout"])
+            .worse_if_higher(Amount::Unbounded)
             .label(if timeout.is_some() {
                 "never"
             } else {
@@ -202,6 +210,8 @@ fn check_long_timeout(timeout: super::config_files::PgFileSetting<'_>) -> Option
     let wait = time(timeout.text, 1000)?.ok().filter(|wait| wait.secs() >= 3600)?;
     Some(
         RULE.finding(timeout.place(), format!("WAL may stay unarchived for {wait:#}"))
+            .identified_by(&["archive_timeout"])
+            .worse_if_higher(wait)
             .because("on a quiet database, a restore from the archive loses the writes of that time (X-PG-1)")
             .fix(suggest_without_rpo("archive_timeout")),
     )
@@ -214,13 +224,15 @@ fn find_slow_archiving_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>
         let wait = time(timeout.value, 1000)?
             .ok()
             .filter(|wait| !(1..3600).contains(&wait.secs()))?;
-        let period = if wait.secs() == 0 {
-            "indefinitely".to_owned()
+        let (amount, period) = if wait.secs() == 0 {
+            (Amount::Unbounded, "indefinitely".to_owned())
         } else {
-            format!("for {wait:#}")
+            (Amount::from(wait), format!("for {wait:#}"))
         };
         Some(
             RULE.finding(timeout.place(), format!("WAL may stay unarchived {period}"))
+                .identified_by(&["archive_timeout"])
+                .worse_if_higher(amount)
                 .because("on a quiet database, a restore from the archive loses the writes of that time (X-PG-1)")
                 .fix(suggest_without_rpo("archive_timeout")),
         )

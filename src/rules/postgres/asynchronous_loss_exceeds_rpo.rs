@@ -107,6 +107,8 @@ fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Di
                     ceil_to_secs(loss.millis())
                 ),
             )
+            .identified_by(&[&cluster.name])
+            .worse_if_higher(ceil_to_secs(loss.millis()))
             .also(
                 Place::Value(rpo.at),
                 format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)),
@@ -137,6 +139,8 @@ fn find_loose_lag_limits_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
     for (at, bytes) in limits.filter(|(_, bytes)| *bytes >= 1 << 30) {
         let mut finding = RULE
             .finding(at, format!("a failover may lose {} GiB of commits", bytes >> 30))
+            .identified_by(&["maximum_lag_on_failover"])
+            .worse_if_higher(bytes.unsigned_abs())
             .because("Patroni promotes an asynchronous replica that lacks this much WAL (X-PT-10)")
             .fix("set it to a few seconds of WAL in bytes, such as 16777216, or set `synchronous_mode: true`");
         view.mark_doubted(

@@ -78,13 +78,16 @@ fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Dia
             |delay| format!("for up to {delay:#}"),
         );
         let at = parameter_path(cluster, if written.is_some() { DELAY } else { "synchronous_commit" });
-        let mut finding = RULE.finding(
-            Place::Value(at),
-            format!(
-                "a query on a standby may block commits of `{}` {duration_text}",
-                cluster.name
-            ),
-        );
+        let mut finding = RULE
+            .finding(
+                Place::Value(at),
+                format!(
+                    "a query on a standby may block commits of `{}` {duration_text}",
+                    cluster.name
+                ),
+            )
+            .identified_by(&[&cluster.name])
+            .worse_if_higher(delay);
         if written.is_some() {
             finding = finding.also(
                 Place::Value(parameter_path(cluster, "synchronous_commit")),

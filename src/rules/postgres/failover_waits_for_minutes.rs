@@ -62,6 +62,8 @@ fn find_long_waits(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             };
             findings.push(
                 RULE.finding(key_place(dcs, &[name]), format!("a failover may wait for {seconds} s"))
+                    .identified_by(&["wait"])
+                    .worse_if_higher(seconds.unsigned_abs())
                     .because(format!(
                         "when {failure}, no standby takes over before `{name}` has passed"
                     ))
@@ -76,6 +78,8 @@ fn find_delayed_failovers(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let delay = store.failover_delay.filter(|seconds| seconds.value >= 120)?;
         Some(
             RULE.finding(delay.place(), format!("a failover may wait for {} s", delay.value))
+                .identified_by(&["wait"])
+                .worse_if_higher(delay.value)
                 .because("the operator promotes no standby before this time has passed")
                 .fix(format!("remove `{}`, or set it to a few seconds", delay.field)),
         )

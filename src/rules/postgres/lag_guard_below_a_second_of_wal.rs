@@ -68,6 +68,7 @@ fn find_tight_lag_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
                     cluster.name
                 ),
             )
+            .worse_if_lower(guard)
             .label(format!("allows {guard}B of lag"))
             .also(Place::Value(at.key("data").key("walPerHour")), format!("{wal} an hour"))
             .because(format!(
@@ -95,6 +96,7 @@ fn find_tight_lag_limits_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic
     for (at, bytes) in limits.filter(|(_, bytes)| (0..64 << 10).contains(bytes)) {
         let mut finding = RULE
             .finding(at, "under load, all replicas may lag too much to be promoted")
+            .worse_if_lower(bytes.unsigned_abs())
             .label(format!("allows {bytes} bytes of lag"))
             .because("a single transaction writes more, and Patroni promotes no replica that lags more (X-PT-16)")
             .fix("set it to a few seconds of WAL in bytes, such as 16777216");

@@ -82,6 +82,7 @@ fn find_volumes_too_small_for_wal(blueprint: &Blueprint, findings: &mut Vec<Diag
                 Place::Value(at.key("storage").key("size")),
                 format!("the volume of `{}` fills up when a standby is down", cluster.name),
             )
+            .worse_if_lower(storage.size)
             .also(Place::Value(at.key("data").key("size")), format!("{data} of data"))
             .because(format!(
                 "{data} of data + {} of WAL that slots may keep = {} > {} (X-PG-5)",
@@ -103,16 +104,18 @@ fn find_volumes_too_small_for_wal(blueprint: &Blueprint, findings: &mut Vec<Diag
 fn find_small_volumes_of_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["storage", "walStorage", "volume"], findings, |store| {
         let volume = wal_volume(store)?;
-        let mut limits = ["max_wal_size", "wal_keep_size"]
+        let limit = ["max_wal_size", "wal_keep_size"]
             .into_iter()
-            .filter_map(|name| store.parameter(name));
-        let limit =
-            limits.find(|it| matches!(size(it.value, 1 << 20), Some(Ok(kept)) if kept >= volume.value.get()))?;
+            .filter_map(|name| store.parameter(name))
+            .filter_map(|written| Some(written.with(size(written.value, 1 << 20)?.ok()?)))
+            .find(|limit| limit.value >= volume.value.get())?;
         Some(
             RULE.finding(
                 limit.place(),
                 format!("WAL may fill the volume of `{}`", store.name.escape_debug()),
             )
+            .worse_if_higher(limit.value)
+            .worse_if_lower(volume.value)
             .also(volume.place(), format!("a volume of {}", volume.value))
             .because("PostgreSQL keeps this much WAL, and stops when the disk is full (X-PG-5)")
             .fix(format!("lower `{}`, or enlarge the volume", limit.field)),

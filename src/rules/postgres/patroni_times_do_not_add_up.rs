@@ -53,6 +53,7 @@ fn find_inconsistent_timings(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let place = written.next().map_or_else(|| key_place(dcs, &[]), |(place, _)| place);
         let finding = RULE
             .finding(place, "the leader may lose its key while it still tries to renew it")
+            .worse_if_higher(needs - ttl)
             .because(format!("{wait} s + 2 × {retry} s = {needs} s > {ttl} s (F-PT-02)"))
             .fix(format!(
                 "set `ttl: {needs}`, or a shorter `loop_wait` or `retry_timeout`"

@@ -201,6 +201,8 @@ fn check_pool_total(view: &View<'_>, by_file: &DatabasesByFile<'_>) -> Option<Di
             Place::Span(place),
             format!("pools may open {sum} connections to `{host}`"),
         )
+        .identified_by(&["server", &host.to_string()])
+        .worse_if_higher(sum)
         .label(format!("{largest} from this PgBouncer{}", others.unwrap_or_default()))
         .because(format!(
             "{sum} > {} − {} = {}, the server's limit for client connections (X-PG-6)",
@@ -236,6 +238,9 @@ fn check_router_limit(view: &View<'_>, pool: &BouncerConfig<'_>) -> Option<Diagn
         let title = format!("pools may open {sum} connections, but the router accepts {limit}");
         let mut finding = RULE
             .finding(Place::Span(at.span), title)
+            .identified_by(&["router"])
+            .worse_if_higher(sum)
+            .worse_if_lower(limit)
             .also(
                 Place::Span(databases.first()?.entry.key_span),
                 "connects through the router",
@@ -268,6 +273,8 @@ fn find_oversized_poolers(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 largest.place(),
                 format!("pools may open {sum} connections to `{}`", store.name.escape_debug()),
             )
+            .identified_by(&["server", store.name])
+            .worse_if_higher(sum)
             .label("each pod has its own pool")
             .also(server, format!("`max_connections` is {limit}"))
             .because(format!(

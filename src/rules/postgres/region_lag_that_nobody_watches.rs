@@ -51,6 +51,15 @@ pub(crate) static RULE: Rule = Rule {
 
 const ALERT: &str = alert_timing::CROSS_REGION_LAG.name;
 
+/// The reason why the alert does not page within the RPO.
+struct LatePage {
+    at: Path,
+    /// The lag that a replica can reach before the alert pages.
+    lag: Amount,
+    why: String,
+    fix: String,
+}
+
 fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint
         .postgres
@@ -62,14 +71,17 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             continue;
         };
         let fault = match blueprint.spec.prometheus() {
-            None => Some((
-                path!["postgres", cluster.name, "crossRegion", "to"].index(0),
-                "there is no `monitoring`, and so no alert".to_owned(),
-                "add `monitoring: {runbooks: \"https://runbooks.example.com\"}`".to_owned(),
-            )),
+            None => Some(LatePage {
+                at: path!["postgres", cluster.name, "crossRegion", "to"].index(0),
+                lag: Amount::Unbounded,
+                why: "there is no `monitoring`, and so no alert".to_owned(),
+                fix: "add `monitoring: {runbooks: \"https://runbooks.example.com\"}`".to_owned(),
+            }),
             Some(monitoring) => check_alert_timing(blueprint, monitoring, rpo.time),
         };
-        let Some((at, why, fix)) = fault else { continue };
+        let Some(LatePage { at, lag, why, fix }) = fault else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 Place::Value(at),
@@ -78,6 +90,7 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
                     cluster.name
                 ),
             )
+            .worse_if_higher(lag)
             .also(
                 Place::Value(rpo.at),
                 format!("the RPO for the loss of a region is {:#}", rpo.time),
@@ -88,27 +101,27 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
     }
 }
 
-/// Returns the field, reason and fix if the alert cannot page within the RPO.
-fn check_alert_timing(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Duration) -> Option<(Path, String, String)> {
+fn check_alert_timing(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Duration) -> Option<LatePage> {
     let at = path!["monitoring", "alerts", ALERT];
     let own = monitoring.alerts.get(ALERT);
     if own.is_some_and(|own| own.enabled == Some(false)) {
-        return Some((
-            at.key("enabled"),
-            "the alert is disabled".to_owned(),
-            "leave `enabled` out".to_owned(),
-        ));
+        return Some(LatePage {
+            at: at.key("enabled"),
+            lag: Amount::Unbounded,
+            why: "the alert is disabled".to_owned(),
+            fix: "leave `enabled` out".to_owned(),
+        });
     }
     if own
         .and_then(|own| own.severity)
         .is_some_and(|severity| severity != Severity::Critical)
     {
-        let why = "this severity does not page".to_owned();
-        return Some((
-            at.key("severity"),
-            why,
-            "leave `severity` out, or set it to `critical`".to_owned(),
-        ));
+        return Some(LatePage {
+            at: at.key("severity"),
+            lag: Amount::Unbounded,
+            why: "this severity does not page".to_owned(),
+            fix: "leave `severity` out, or set it to `critical`".to_owned(),
+        });
     }
     let hold = own.and_then(|own| own.hold).unwrap_or(Duration::from_secs(60));
     let (latency, delivery) = match Alarm::new(alert_timing::CROSS_REGION_LAG).time_to_page(blueprint) {
@@ -125,20 +138,20 @@ fn check_alert_timing(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Durat
         } else {
             path!["monitoring", "interval"]
         };
-        return Some((
-            field,
+        return Some(LatePage {
+            at: field,
+            lag: latency.into(),
             why,
-            "scrape more often, shorten `for`, or declare an achievable objective".to_owned(),
-        ));
+            fix: "scrape more often, shorten `for`, or declare an achievable objective".to_owned(),
+        });
     }
     let above = own.and_then(|own| own.above)?;
     let sum = Duration::from_millis(above.millis() + latency.millis());
-    (sum > rpo).then(|| {
-        (
-            at.key("above"),
-            format!("{above:#} of lag + {latency:#} until the page ({parts}) = {sum:#} > {rpo:#} (X-PR-1)"),
-            format!("set `above: {threshold}` or less, or leave it out"),
-        )
+    (sum > rpo).then(|| LatePage {
+        at: at.key("above"),
+        lag: sum.into(),
+        why: format!("{above:#} of lag + {latency:#} until the page ({parts}) = {sum:#} > {rpo:#} (X-PR-1)"),
+        fix: format!("set `above: {threshold}` or less, or leave it out"),
     })
 }
 

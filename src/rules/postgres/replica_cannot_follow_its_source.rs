@@ -132,6 +132,7 @@ fn check_limits(replica: &DataStore<'_>, primary: &DataStore<'_>) -> Vec<Diagnos
                 own.place(),
                 format!("`{}` has a lower `{name}` than its source", replica.name.escape_debug()),
             )
+            .worse_if_lower(own.value)
             .label(format!("{} here", own.value))
             .also(needed.place(), format!("{} in the source", needed.value))
             .because("a running replica stops replaying when its source raises the value above its own")

@@ -68,6 +68,8 @@ fn find_short_session_timeouts(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
                 Place::Span(at),
                 format!("`{name}` closes a session that has no traffic for {time:#}"),
             )
+            .identified_by(&[section.name()])
+            .worse_if_lower(time)
             .because("a longer query fails, and an idle connection in a pool is dead when it is used")
             .fix("set `timeout client 30m` and `timeout server 30m`"),
         );

@@ -83,6 +83,7 @@ fn find_slow_router_checks(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                 Place::Value(at.key("router").key("interval")),
                 format!("the router of `{}` probes too rarely", cluster.name),
             )
+            .worse_if_higher(interval)
             .label(format!("every {interval:#}"))
             .also(Place::Value(at.key("failover").key("ttl")), format!("ttl {ttl:#}"))
             .also(
@@ -161,6 +162,7 @@ fn find_slow_router_checks_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
                     section.name().escape_debug()
                 ),
             )
+            .worse_if_higher(needs)
             .label(format!("marked down after up to {:#}", shown(needs)))
             .also(
                 super::config_files::key_place(dcs, &["ttl"]),

@@ -62,6 +62,8 @@ fn find_rto_below_patroni_minimum(blueprint: &Blueprint, findings: &mut Vec<Diag
                 Place::Value(rto.at),
                 format!("a failover of `{}` may take longer than {:#}", cluster.name, rto.time),
             )
+            .identified_by(&[&cluster.name])
+            .worse_if_lower(rto.time)
             .also(Place::Key(path!["postgres", cluster.name]), "Patroni runs it")
             .because(format!(
                 "the leader key lives up to 20 s, the shortest `ttl` that Patroni accepts, + {router:#} until the \

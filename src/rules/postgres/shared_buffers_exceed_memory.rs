@@ -65,6 +65,7 @@ fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagn
                 Place::Value(parameter_path(cluster, "shared_buffers")),
                 format!("instances of `{}` are killed when their cache has filled", cluster.name),
             )
+            .worse_if_higher(buffers)
             .also(
                 Place::Value(at.key("resources").key("memory")),
                 format!("{memory} per instance"),
@@ -112,6 +113,7 @@ fn oversized_buffers(setting: &str, memory: Bytes) -> Option<Bytes> {
 fn check_limit(setting: &str, place: Place, memory: Bytes, limit: Place) -> Option<Diagnostic> {
     oversized_buffers(setting, memory).map(|buffers| {
         RULE.finding(place, "the server is killed when its cache has filled")
+            .worse_if_higher(buffers)
             .also(limit, "the limit of its container")
             .because(format!(
                 "shared_buffers {buffers} ≥ {memory}, and connections need additional memory"

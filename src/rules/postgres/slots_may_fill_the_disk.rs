@@ -77,12 +77,12 @@ fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             .as_ref()
             .filter(|_| cluster.on_kubernetes())
             .map(|storage| storage.size);
-        let limit = match excessive_limit(text, volume) {
-            Some(Err(Unlimited)) => "without limit".to_owned(),
-            Some(Ok(kept)) => {
-                format!("up to {}", Bytes::new(kept))
-            }
-            None => continue,
+        let Some(kept) = excessive_limit(text, volume) else {
+            continue;
+        };
+        let limit = match kept {
+            Err(Unlimited) => "without limit".to_owned(),
+            Ok(kept) => format!("up to {}", Bytes::new(kept)),
         };
         let wal = cluster
             .spec
@@ -107,6 +107,7 @@ fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Value(parameter_path(cluster, "max_slot_wal_keep_size")),
                 format!("a standby that is down may fill the disk of `{}`", cluster.name),
             )
+            .worse_if_higher(kept)
             .because(why)
             .fix(match volume {
                 Some(volume) => {
@@ -146,6 +147,7 @@ fn find_unbounded_slots_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
                     server.name().escape_debug()
                 ),
             )
+            .worse_if_higher(Amount::Unbounded)
             .label(if limit.is_some() {
                 "no limit"
             } else {
@@ -190,13 +192,14 @@ fn slot_evidence(server: PgServerConfig<'_>, read: Option<PgFileSetting<'_>>) ->
 fn find_unbounded_slots_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     const LIMIT: &str = "max_slot_wal_keep_size";
     check_stores(view, &[LIMIT], findings, |store| {
-        let (place, label) = match store.parameter(LIMIT) {
+        let (place, kept, label) = match store.parameter(LIMIT) {
             Some(limit) => match excessive_limit(limit.value, wal_volume(store).map(|volume| volume.value))? {
-                Err(Unlimited) => (limit.place(), "no limit"),
-                Ok(_) => (limit.place(), "at least the whole volume"),
+                Err(Unlimited) => (limit.place(), Amount::Unbounded, "no limit"),
+                Ok(kept) => (limit.place(), Amount::Finite(kept), "at least the whole volume"),
             },
             None if store.keeps_slots && !store.is_partial && store.members?.value > 1 => (
                 store.place(),
+                Amount::Unbounded,
                 "the operator keeps a slot for each standby, without a limit",
             ),
             None => return None,
@@ -209,6 +212,7 @@ fn find_unbounded_slots_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic
                     store.name.escape_debug()
                 ),
             )
+            .worse_if_higher(kept)
             .label(label)
             .because("an inactive slot keeps all WAL until the disk is full, and the primary stops (F-PG-03)")
             .fix(format!("set the parameter `{LIMIT}` to about a fifth of the volume")),

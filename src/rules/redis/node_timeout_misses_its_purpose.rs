@@ -114,6 +114,9 @@ fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redi
                 rto.value
             ),
         )
+        .identified_by(&[&redis.name])
+        .worse_if_higher(failover.worst())
+        .worse_if_lower(rto.value)
         .label(format!("{timeout:#} until a node counts as failed"))
         .also(Place::Value(rto.at), format!("{:#} at most", rto.value))
         .because(if sentinel {

@@ -93,6 +93,8 @@ fn find_unreplicated_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     object.name().escape_debug()
                 ),
             )
+            .identified_by(&[object.name()])
+            .worse_if_higher(count.unsigned_abs())
             .label("each has data of its own")
             .because("without `replicaof` or cluster mode, data written to one pod is missing on the others")
             .fix(AdvisedTopology::Sentinel.advise("set `replicas: 1`, or run a primary with replicas and Sentinels"));

@@ -95,6 +95,8 @@ fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Dia
                 Place::Value(at.clone()),
                 format!("a failover of `{}` may lose more than {:#}", redis.name, rpo.value),
             )
+            .identified_by(&[&redis.name])
+            .worse_if_lower(rpo.value)
             .label("a primary without any replica keeps accepting writes")
             .also(Place::Value(rpo.at), format!("{:#} may be lost", rpo.value))
             .because(format!(

@@ -136,6 +136,9 @@ fn single_zone_finding(redis: &Redis, nodes: &[Node], zone: &str, shards: &[u32]
                 redis.name
             ),
         )
+        .identified_by(&[zone, &redis.name])
+        .worse_if_higher(shards.len())
+        .worse_if_lower(redis.spec.shards())
         .label(format!("{all} hosts in `{zone}` for {} shards", redis.spec.shards()));
     for node in here {
         finding = finding.also(

@@ -81,6 +81,9 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
                     rpo.value
                 ),
             )
+            .identified_by(&[&redis.name, kept])
+            .worse_if_higher(loss.worst())
+            .worse_if_lower(rpo.value)
             .label(format!("up to {gap:#} between snapshots"))
             .also(Place::Value(rpo.at), format!("{:#} may be lost", rpo.value))
             .because(format!(

@@ -52,6 +52,9 @@ fn find_injected_faults(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             );
             findings.push(
                 RULE.finding(Place::Span(node.span), title)
+                    .identified_by(&[object.name(), action])
+                    // Positive floating-point numbers have the same order as their bits.
+                    .worse_if_higher(share.to_bits())
                     .because("the proxy injects this fault for every client, however healthy the pods are")
                     .fix("remove `fault`, or move it to a route that matches a test header"),
             );

@@ -161,6 +161,8 @@ fn chain_finding(services: &[Service], reached: &[RetryAmplification<'_>], last:
             Place::Value(place(&last)),
             format!("one request may become {times} calls of `{}`", last.reference),
         )
+        .identified_by(&[last.reference])
+        .worse_if_higher(times)
         .label(format!("{} tries", last.tries));
     for call in retried.iter().filter(|call| place(call) != place(&last)) {
         let name = &services[call.caller].name;
@@ -209,6 +211,8 @@ fn find_multiplied_retries_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
                 Place::Span(written.span),
                 format!("one request may become {times} calls of `{}`", object.name()),
             )
+            .identified_by(&[object.name()])
+            .worse_if_higher(times.unsigned_abs())
             .label(format!("{times} tries"))
             .because(format!(
                 "1 + {attempts} = {times}, but a failing dependency should get at most {MAX_CALLS} calls per request \

@@ -1,7 +1,7 @@
 //! `check --since`: decides which findings a change has caused or made worse.
 
+mod identity;
 mod inventory;
-mod severity;
 mod sighting;
 
 use std::collections::BTreeMap;

@@ -1,10 +1,11 @@
 //! A finding as `--since` compares it: which fault, in which object, and how bad.
 
+use super::identity::identifying_words;
 use super::inventory::RevisionInventory;
-use super::severity::{FindingSeverity, identifying_words};
 use crate::diagnostics::{Diagnostic, Level};
 use crate::document::Document;
 use crate::rules::baseline;
+use crate::rules::measure::{Measure, measures_of};
 
 /// The rules that report a fault of the whole system at its first example. That place changes when an application is
 /// added or removed.
@@ -28,7 +29,7 @@ pub(super) struct FindingSighting {
     environment: Option<String>,
     file: String,
     subject: String,
-    severity: FindingSeverity,
+    measures: Vec<Measure>,
 }
 
 impl FindingSighting {
@@ -61,15 +62,17 @@ impl FindingSighting {
             environment: environment.map(str::to_owned),
             file: source.map(|source| source.name.clone()).unwrap_or_default(),
             subject: finding.about.clone().unwrap_or_default(),
-            severity: FindingSeverity::measure(finding, value),
+            measures: measures_of(finding),
         }
     }
 
     pub(super) fn is_worse_than(&self, old: &Self) -> bool {
         // A finding of the base applies to every environment.
         let has_spread = old.environment.is_some() && old.environment != self.environment;
+        let mut measures = self.measures.iter().zip(&old.measures);
+        let has_worse_measure = measures.any(|(now, before)| now.is_worse_than(*before));
         // The more severe level sorts first.
-        self.level < old.level || self.severity.exceeds(&old.severity) || has_spread
+        self.level < old.level || has_worse_measure || has_spread
     }
 
     pub(super) fn has_place_of(&self, old: &Self) -> bool {

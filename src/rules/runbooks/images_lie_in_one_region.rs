@@ -75,6 +75,7 @@ fn find_single_region_registries(blueprint: &Blueprint, findings: &mut Vec<Diagn
                 Place::Value(at),
                 format!("{which} unavailable if {} fails", region.name),
             )
+            .worse_if_higher(count)
             .label(format!("`{host}` is in that region"))
             .also(
                 Place::Key(path!["regions", region.name]),

@@ -28,6 +28,7 @@ use std::collections::BTreeMap;
 use crate::assess::constants::PROVIDER_REPAIR;
 use crate::assess::time::Bound;
 use crate::blueprint::ItemRef;
+use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -42,7 +43,7 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_unbounded_external_outages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     // One finding for each, at the first service that needs it.
-    let mut by: BTreeMap<&str, (&str, String, usize)> = BTreeMap::new();
+    let mut by: BTreeMap<&str, (&str, Duration, usize)> = BTreeMap::new();
     for service in &blueprint.services {
         let Some(rto) = service.targets.rto else { continue };
         let needs = service.needs.iter().filter(|need| need.is_external());
@@ -51,7 +52,7 @@ fn find_unbounded_external_outages(blueprint: &Blueprint, findings: &mut Vec<Dia
             if PROVIDER_REPAIR.to_term(blueprint, &need.reference).time.bound == Bound::Known {
                 continue;
             }
-            by.entry(&need.name).or_insert((&service.name, rto.human(), 0)).2 += 1;
+            by.entry(&need.name).or_insert((&service.name, rto, 0)).2 += 1;
         }
     }
     for (name, (service, rto, count)) in by {
@@ -71,15 +72,18 @@ fn find_unbounded_external_outages(blueprint: &Blueprint, findings: &mut Vec<Dia
         findings.push(
             RULE.finding(
                 Place::Value(path!["external", name, "critical"]),
-                format!("an outage of `{name}` has no time limit, but the RTO of `{service}`{more} is {rto}"),
+                format!("an outage of `{name}` has no time limit, but the RTO of `{service}`{more} is {rto:#}"),
             )
+            .identified_by(&[name, service])
+            .worse_if_higher(count)
+            .worse_if_lower(rto)
             .label("critical: the system is down without it")
             .also(
                 Place::Key(path!["services", service, "needs", ItemRef::External(name).to_string()]),
                 "needed without a fallback",
             )
             .because(format!(
-                "meeting the RTO of {rto} depends on `{name}`, which you do not control (R-TG-11)"
+                "meeting the RTO of {rto:#} depends on `{name}`, which you do not control (R-TG-11)"
             ))
             .fix(
                 "add a `fallback`, or set `critical: false` once the service works without it. Otherwise give the \

@@ -68,10 +68,10 @@ fn find_spent_budgets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         else {
             continue;
         };
-        let total = if sum.downtime.bound == Bound::Unbounded {
-            "unbounded".to_owned()
+        let (downtime, total) = if sum.downtime.bound == Bound::Unbounded {
+            (Amount::Unbounded, "unbounded".to_owned())
         } else {
-            sum.downtime.typical.to_string()
+            (sum.downtime.typical.as_shown().into(), sum.downtime.typical.to_string())
         };
         for item in &group.items {
             let at = Item::from_reference(blueprint, item).map(|item| targets::availability_path(blueprint, &item));
@@ -83,6 +83,8 @@ fn find_spent_budgets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                     Place::Value(at),
                     format!("the expected downtime of `{item}` is {total}"),
                 )
+                .identified_by(&[item])
+                .worse_if_higher(downtime)
                 .label(format!("allows {}", group.budget))
                 .because(format!(
                     "{} costs the most downtime: {} (X-AV-4)",

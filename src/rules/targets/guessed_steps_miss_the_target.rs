@@ -57,7 +57,7 @@ pub(super) fn miss_finding(miss: &Miss<'_>) -> Diagnostic {
         miss.describe_figure(),
         miss.worst.describe_target()
     );
-    miss.finding(
+    miss.measured_finding(
         &RULE,
         title,
         "the objective is missed only because of times that hagen estimates, and yours may be shorter (R-TG-12)",

@@ -195,6 +195,24 @@ impl<'a> Miss<'a> {
             ))
     }
 
+    /// The same for a title that shows the worst figure and its target.
+    pub(crate) fn measured_finding(&self, rule: &Rule, title: String, why: &str) -> Diagnostic {
+        let worst = self.worst;
+        let time = worst.figure.derivation.time;
+        let amount = match time.bound {
+            Bound::Known | Bound::Unknown => time.worst.as_shown().into(),
+            Bound::Unbounded => Amount::Unbounded,
+        };
+        // A time that "may exceed" a number is worse than a time that "may reach" it.
+        let is_open_ended = time.bound != Bound::Known;
+
+        self.finding(rule, title, why)
+            .identified_by(&[worst.name, &worst.row.items[0], worst.scenario.id])
+            .worse_if_higher(amount)
+            .worse_if_higher(u32::from(is_open_ended))
+            .worse_if_lower(worst.target.seconds.0)
+    }
+
     pub(crate) fn suggest_fix(&self) -> String {
         let scenario = self.worst.scenario;
         let time = self.worst.figure.derivation.time;

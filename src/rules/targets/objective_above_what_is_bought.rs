@@ -61,7 +61,8 @@ fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagn
         if product >= u128::from(objective.micro()) {
             continue;
         }
-        let shown = exact_decimal(u64::try_from(product / 10_000).unwrap_or_default(), 100);
+        let hundredths = u64::try_from(product / 10_000).unwrap_or_default();
+        let shown = exact_decimal(hundredths, 100);
         let factors: Vec<String> = dependencies.iter().map(|(_, share, _)| share.to_string()).collect();
         let product = if factors.len() > 1 {
             format!("{} = {shown}%", factors.join(" × "))
@@ -77,6 +78,9 @@ fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagn
                     service.name
                 ),
             )
+            .identified_by(&[&service.name])
+            .worse_if_higher(objective.micro())
+            .worse_if_lower(hundredths)
             .label("the service is down without it")
             .also(
                 Place::Value(declared_at.clone()),

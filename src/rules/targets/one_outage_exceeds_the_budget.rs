@@ -117,6 +117,9 @@ fn check_rto(
             Place::Value(place),
             format!("one outage of {rto:#} breaks the availability of {availability}"),
         )
+        .identified_by(&["error budget"])
+        .worse_if_higher(rto)
+        .worse_if_higher(availability.micro())
         .label(format!("the RTO is {rto:#}"))
         .also(
             Place::Value(availability_path.clone()),

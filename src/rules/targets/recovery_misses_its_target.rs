@@ -65,7 +65,7 @@ pub(super) fn miss_finding(miss: &Miss<'_>) -> Diagnostic {
         Bound::Unbounded => format!("in `{}`, {} ({})", step.item, step.what, step.source),
         _ => format!("the longest step takes up to {}: {}", step.time.worst, step.what),
     };
-    miss.finding(
+    miss.measured_finding(
         &RULE,
         format!(
             "{}, which misses {}",
