@@ -184,6 +184,13 @@ fn a_measure_follows_the_harm_and_not_the_first_number_that_is_shown() {
 }
 
 #[test]
+fn a_finding_keeps_its_measure_when_it_moves_from_a_rendered_file_to_the_blueprint() {
+    let cluster = "manager: cloudnative-pg, kubernetes: {spec: {failoverDelay: VALUE}}";
+    let overlay = overlay_with(&format!("postgres: {{main: {{{cluster}}}}}"));
+    check_order("PG189", &overlay, &["200", "1000"]);
+}
+
+#[test]
 fn a_missed_objective_may_get_closer() {
     let overlay = include_str!("../rules/TG001/fail-slow-provider.yaml");
     check_order("TG001", &overlay.replace("4h", "VALUE"), &["50m", "4h", "3d"]);
