@@ -196,10 +196,10 @@ impl ResultAnalysis<'_> {
     fn check(&self, expression: &Expression, offset: Duration) -> Option<EmptyResult> {
         let check = |part| self.check(part, offset);
         let own = match expression {
-            Expression::Binary("or", left, right) => return check(left).filter(|_| check(right).is_some()),
-            Expression::Binary("unless", left, _) => return check(left),
+            Expression::Binary("or", left, right, _) => return check(left).filter(|_| check(right).is_some()),
+            Expression::Binary("unless", left, _, _) => return check(left),
             Expression::Call("absent" | "absent_over_time" | "scalar" | "vector", _) => return None,
-            Expression::Binary(operator @ (">" | ">=" | "<" | "<=" | "=="), left, right) => {
+            Expression::Binary(operator @ (">" | ">=" | "<" | "<=" | "=="), left, right, _) => {
                 self.check_comparison(operator, left, right)
             }
             Expression::Call("histogram_quantile", inside) => inside.last().and_then(check_buckets),

@@ -79,7 +79,7 @@ fn suggest_fix(name: &str) -> String {
 fn absolute_threshold(expression: &Expression) -> Option<(&Series, f64)> {
     let mut open = vec![expression];
     while let Some(next) = open.pop() {
-        if matches!(next, Expression::Binary("and", left, right) if compares_ratio(left) || compares_ratio(right)) {
+        if matches!(next, Expression::Binary("and", left, right, _) if compares_ratio(left) || compares_ratio(right)) {
             continue;
         }
         let found = next.as_comparison().and_then(|(part, op, number)| {
@@ -99,13 +99,13 @@ fn absolute_threshold(expression: &Expression) -> Option<(&Series, f64)> {
 /// Whether the expression compares a quotient of two series.
 fn compares_ratio(expression: &Expression) -> bool {
     let divides = |part: &Expression| {
-        let Expression::Binary("/", left, right) = part else {
+        let Expression::Binary("/", left, right, _) = part else {
             return false;
         };
         left.series().next().is_some() && right.series().next().is_some()
     };
     expression.walk().any(|part| match part {
-        Expression::Binary(">" | ">=" | "<" | "<=", left, right) => {
+        Expression::Binary(">" | ">=" | "<" | "<=", left, right, _) => {
             left.walk().any(divides) || right.walk().any(divides)
         }
         _ => false,

@@ -43,10 +43,7 @@ fn find_dropped_labels(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         };
         for text in templated_values(alert) {
-            let Some(gone) = referenced_labels(text)
-                .into_iter()
-                .find(|label| !keeps_label(kept, label))
-            else {
+            let Some(gone) = referenced_labels(text).into_iter().find(|label| !kept.includes(label)) else {
                 continue;
             };
             let mut found = RULE
@@ -93,20 +90,12 @@ fn outer_aggregation(expression: &Expression) -> Option<(&'static str, &Kept)> {
         // These return the series themselves, with all their labels.
         Expression::Aggregation("topk" | "bottomk" | "count_values", _, _) => None,
         Expression::Aggregation(name, kept, _) => Some((*name, kept)),
-        Expression::Binary(">" | "<" | ">=" | "<=" | "==" | "!=", left, right) => match (&**left, &**right) {
+        Expression::Binary(">" | "<" | ">=" | "<=" | "==" | "!=", left, right, _) => match (&**left, &**right) {
             (left, Expression::Number(_)) => outer_aggregation(left),
             (Expression::Number(_), right) => outer_aggregation(right),
             _ => None,
         },
         _ => None,
-    }
-}
-
-fn keeps_label(kept: &Kept, label: &str) -> bool {
-    match kept {
-        Kept::None => false,
-        Kept::By(labels) => labels.iter().any(|kept| kept == label),
-        Kept::Without(labels) => labels.iter().all(|dropped| dropped != label),
     }
 }
 

@@ -27,6 +27,7 @@ mod page_for_one_instance;
 mod page_is_held_back;
 mod people_take_the_whole_objective;
 mod quantile_since_the_start;
+mod ratio_divides_a_series_by_itself;
 mod routing_is_refused;
 mod rule_file_is_refused;
 mod rules_that_no_prometheus_loads;
@@ -73,4 +74,5 @@ pub(crate) static RULES: &[&Rule] = &[
     &alert_never_fires::RULE,
     &warnings_reach_nobody::RULE,
     &database_metrics_are_disabled::RULE,
+    &ratio_divides_a_series_by_itself::RULE,
 ];

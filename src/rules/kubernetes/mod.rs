@@ -27,6 +27,7 @@ mod bound_to_a_lost_node;
 mod bound_to_one_node;
 mod broken_pods_block_drains;
 mod budget_blocks_drains;
+mod budget_cannot_count_its_pods;
 mod data_is_deleted_with_its_owner;
 mod database_without_a_volume;
 mod dead_pod_is_waited_for;
@@ -154,6 +155,7 @@ pub(crate) static RULES: &[&Rule] = &[
     &webhook_blocks_its_own_pods::RULE,
     &image_was_withdrawn::RULE,
     &flux_empties_a_shell_variable::RULE,
+    &budget_cannot_count_its_pods::RULE,
 ];
 
 /// The form of a rule that takes a ready plan. Its [`Check`] would derive one of its own.

@@ -42,8 +42,8 @@ pub(crate) fn value_bounds(expression: &Expression, recorded: &BTreeMap<&str, Va
         Expression::Aggregation("sum", ..) if last().0 >= 0.0 => (0.0, f64::INFINITY),
         Expression::Aggregation("avg" | "max" | "min", ..)
         | Expression::Call("avg_over_time" | "last_over_time" | "max_over_time" | "min_over_time", _) => last(),
-        Expression::Binary("/", part, whole) if is_part_of(part, whole) => (0.0, 1.0),
-        Expression::Binary(operator @ ("+" | "-" | "*" | "/"), left, right) => {
+        Expression::Binary("/", part, whole, _) if is_part_of(part, whole) => (0.0, 1.0),
+        Expression::Binary(operator @ ("+" | "-" | "*" | "/"), left, right, _) => {
             let (a, b) = value_bounds(left, recorded);
             let (c, d) = value_bounds(right, recorded);
             match *operator {

@@ -25,7 +25,16 @@ pub enum Expression {
     /// An aggregation: its name, what it keeps, what it is over.
     Aggregation(&'static str, Kept, Vec<Self>),
     /// A binary operation.
-    Binary(&'static str, Box<Self>, Box<Self>),
+    Binary(&'static str, Box<Self>, Box<Self>, VectorMatching),
+}
+
+/// The labels by which a binary operator pairs the series of its two sides.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum VectorMatching {
+    /// The default.
+    AllLabels,
+    /// The operator has `on` or `ignoring`.
+    ChosenLabels,
 }
 
 /// A selector of series.
@@ -78,7 +87,7 @@ impl Series {
 }
 
 /// The labels that an aggregation keeps.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub enum Kept {
     /// None.
     None,
@@ -88,12 +97,23 @@ pub enum Kept {
     Without(Vec<String>),
 }
 
+impl Kept {
+    /// Whether the result still has a label of its input.
+    pub(crate) fn includes(&self, label: &str) -> bool {
+        match self {
+            Self::None => false,
+            Self::By(labels) => labels.iter().any(|kept| kept == label),
+            Self::Without(labels) => labels.iter().all(|dropped| dropped != label),
+        }
+    }
+}
+
 impl Expression {
     /// The direct subexpressions.
     pub fn children(&self) -> impl DoubleEndedIterator<Item = &Self> {
         let (several, pair) = match self {
             Self::Call(_, parts) | Self::Aggregation(_, _, parts) => (parts.as_slice(), [None, None]),
-            Self::Binary(_, left, right) => (&[][..], [Some(&**left), Some(&**right)]),
+            Self::Binary(_, left, right, _) => (&[][..], [Some(&**left), Some(&**right)]),
             _ => (&[][..], [None, None]),
         };
         several.iter().chain(pair.into_iter().flatten())
@@ -128,7 +148,7 @@ impl Expression {
     /// Whether an operator is below it.
     pub fn has_operator(&self, operator: &str) -> bool {
         self.walk()
-            .any(|part| matches!(part, Self::Binary(op, _, _) if *op == operator))
+            .any(|part| matches!(part, Self::Binary(op, _, _, _) if *op == operator))
     }
 
     /// The comparisons with a number in it: what is compared, the operator as if the number stood on the right, the
@@ -139,7 +159,7 @@ impl Expression {
 
     /// This expression as a comparison, with the number on the right.
     pub fn as_comparison(&self) -> Option<(&Self, &'static str, f64)> {
-        let Self::Binary(op, left, right) = self else {
+        let Self::Binary(op, left, right, _) = self else {
             return None;
         };
         let mirrored = match *op {
@@ -170,7 +190,7 @@ mod tests {
             read.series().map(|series| &*series.name).collect::<Vec<_>>(),
             ["x", "x", "x"]
         );
-        let Expression::Binary("or", left, _) = &read else {
+        let Expression::Binary("or", left, _, _) = &read else {
             panic!("{read:?}")
         };
         let compared: Vec<_> = left.comparisons().map(|(_, op, number)| (op, number)).collect();

@@ -14,7 +14,7 @@ use promql_parser::parser::{self, Expr, LabelModifier, Offset, VectorSelector, t
 
 use super::Expression;
 #[cfg(feature = "promql")]
-use super::{Kept, Matcher, Series};
+use super::{Kept, Matcher, Series, VectorMatching};
 
 /// The longest expression that is given to the parser.
 const MAX_LENGTH: usize = 64 << 10;
@@ -159,6 +159,7 @@ fn convert_expression(read: &Expr, patterns: &[&str], shift: Duration) -> Expres
             "-",
             Box::new(Expression::Number(0.0)),
             Box::new(expression(&inside.expr)),
+            VectorMatching::AllLabels,
         ),
         Expr::Subquery(inside) => {
             let shift = add_offset(shift.saturating_add(inside.range), inside.offset.as_ref());
@@ -186,6 +187,10 @@ fn convert_expression(read: &Expr, patterns: &[&str], shift: Duration) -> Expres
             token_text(binary.op),
             Box::new(expression(&binary.lhs)),
             Box::new(expression(&binary.rhs)),
+            match binary.modifier.as_ref().and_then(|modifier| modifier.matching.as_ref()) {
+                Some(_) => VectorMatching::ChosenLabels,
+                None => VectorMatching::AllLabels,
+            },
         ),
     }
 }
