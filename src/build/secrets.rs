@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use aho_corasick::{AhoCorasick, MatchKind};
+use aho_corasick::AhoCorasick;
 
 use super::stable::RANDOM_WORD;
 use crate::document::{Node, NodeKind};
@@ -19,12 +19,7 @@ pub(crate) struct SecretMask(Option<AhoCorasick>);
 impl SecretMask {
     pub(crate) fn new<'a>(values: impl Iterator<Item = &'a str>) -> Self {
         let values = values.map(str::trim).filter(|value| value.len() >= MIN_SECRET_BYTES);
-        Self(
-            AhoCorasick::builder()
-                .match_kind(MatchKind::LeftmostLongest)
-                .build(values)
-                .ok(),
-        )
+        Self(secrets::search_for_values(values))
     }
 
     /// Keeps every offset and line break. Hides the whole text if there were too many values to search for.
@@ -49,7 +44,7 @@ pub(crate) fn in_output(files: &FileSet) -> BTreeSet<String> {
     in_objects(files.objects("Secret"))
 }
 
-pub(super) fn in_objects<'a>(objects: impl IntoIterator<Item = &'a Node>) -> BTreeSet<String> {
+pub(crate) fn in_objects<'a>(objects: impl IntoIterator<Item = &'a Node>) -> BTreeSet<String> {
     let mut values = BTreeSet::new();
     for secret in objects
         .into_iter()

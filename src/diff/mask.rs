@@ -3,12 +3,12 @@
 
 use std::collections::HashMap;
 
-use aho_corasick::{AhoCorasick, MatchKind};
 use serde_json::Value;
 
 use super::Difference;
 use super::mask_scope::{MaskScope, ValuePosition};
 use crate::blueprint::{credential, secrets};
+use crate::knowledge::secrets::search_for_values;
 
 /// Stands for a value that was withheld before masking. A number would make all such values look equal.
 pub(super) const NOT_SHOWN: &str = "(not shown)";
@@ -95,10 +95,7 @@ impl Masks {
         if values.is_empty() {
             return;
         }
-        let Ok(search) = AhoCorasick::builder()
-            .match_kind(MatchKind::LeftmostLongest)
-            .build(&values)
-        else {
+        let Some(search) = search_for_values(&values) else {
             return;
         };
         let placeholders: Vec<String> = values.iter().map(|value| self.placeholder_for(value)).collect();

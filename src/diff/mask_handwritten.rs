@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use aho_corasick::{AhoCorasick, MatchKind};
+use aho_corasick::AhoCorasick;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value};
@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 use super::mask::{MaskedSide, NOT_SHOWN, is_distinctive, is_image};
 use super::mask_secrecy::HandwrittenPosition;
 use super::{Change, Difference, Masks};
+use crate::knowledge::secrets::search_for_values;
 use crate::scan::decode_base64;
 
 /// A shorter secret occurs in other texts by chance, so it is hidden only where it is the whole value.
@@ -73,14 +74,12 @@ impl<'a> HandwrittenMasks<'a> {
     fn new(secrets: impl Iterator<Item = &'a String>, shows_variables: bool) -> Self {
         let lines = secrets.flat_map(|secret| secret.lines());
         let known: BTreeSet<&str> = lines.map(str::trim).filter(|line| !line.is_empty()).collect();
-        let search = AhoCorasick::builder()
-            .match_kind(MatchKind::LeftmostLongest)
-            .build(known.iter().filter(|secret| secret.len() >= MIN_SEARCHED_BYTES));
+        let search = search_for_values(known.iter().filter(|secret| secret.len() >= MIN_SEARCHED_BYTES));
 
         Self {
             masks: Masks::showing_variables(shows_variables),
             known,
-            search: search.ok(),
+            search,
             depth: 0,
         }
     }

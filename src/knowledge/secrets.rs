@@ -7,6 +7,7 @@
 use std::ops::Range;
 use std::sync::LazyLock;
 
+use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 use regex_lite::{Match, Regex};
 
 use crate::knowledge::code;
@@ -14,6 +15,16 @@ use crate::knowledge::credential::{
     SettingOwner, find_tokens, has_credential_stem, is_credential_name, is_escaped_password, is_reference,
     may_hold_credential, may_hold_credential_variable, starts_with_slot,
 };
+
+/// Prepares the search for secret values, of which the longest wins. `None` if they are too large.
+pub(crate) fn search_for_values(values: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Option<AhoCorasick> {
+    // The default for a few values is a DFA, whose construction is quadratic for a value that repeats itself.
+    AhoCorasick::builder()
+        .kind(Some(AhoCorasickKind::NoncontiguousNFA))
+        .match_kind(MatchKind::LeftmostLongest)
+        .build(values)
+        .ok()
+}
 
 /// `name: value` or `name = value`.
 static PAIR: LazyLock<Option<Regex>> = LazyLock::new(|| {

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use aho_corasick::{AhoCorasick, MatchKind};
+use aho_corasick::AhoCorasick;
 use serde_json::Value;
 
 use crate::build::secrets::MIN_SECRET_BYTES;
 use crate::cli::Failure;
 use crate::document::{Node, NodeKind, plain};
 use crate::knowledge::placeholders::{has_placeholder, placeholder};
+use crate::knowledge::secrets::search_for_values;
 use crate::kubernetes::kinds::pod_field;
 use crate::kubernetes::tree::ObjectTree;
 use crate::state::running::SourceObject;
@@ -68,11 +69,9 @@ pub(super) fn replace_secret_values(objects: &mut [SourceObject], values: &BTree
         .iter()
         .map(|value| value.trim())
         .filter(|value| value.len() >= MIN_SECRET_BYTES && !has_placeholder(value) && !is_public(value, &public));
-    let secrets = AhoCorasick::builder()
-        .match_kind(MatchKind::LeftmostLongest)
-        .build(hidden);
+    let secrets = search_for_values(hidden);
     let secrets =
-        secrets.map_err(|_| Failure::new("the Secrets are too large to mask").hint("name a smaller entry"))?;
+        secrets.ok_or_else(|| Failure::new("the Secrets are too large to mask").hint("name a smaller entry"))?;
 
     // The import reads a Secret itself to find dependencies, and never prints its values.
     for object in objects.iter_mut().filter(|object| object.value["kind"] != "Secret") {
