@@ -569,6 +569,12 @@ fn is_inline(text: &str) -> bool {
     text.contains('\n') || text.starts_with('{')
 }
 
+/// The fields of a Kustomization, except those for Helm.
+pub(super) fn list_known_fields() -> impl Iterator<Item = &'static str> {
+    let with_paths = PATH_FIELDS.iter().map(|(keys, _)| keys[0]);
+    PLAIN_FIELDS.split(' ').chain(with_paths)
+}
+
 fn check_fields(root: &Node) -> BuildResult<()> {
     for entry in root.map().unwrap_or_default() {
         if entry.key.starts_with("helm") {
@@ -579,10 +585,7 @@ fn check_fields(root: &Node) -> BuildResult<()> {
                 fix,
             ));
         }
-        let mut known = PLAIN_FIELDS
-            .split(' ')
-            .chain(PATH_FIELDS.iter().map(|(keys, _)| keys[0]));
-        if !known.any(|key| key.eq_ignore_ascii_case(&entry.key)) {
+        if !list_known_fields().any(|key| key.eq_ignore_ascii_case(&entry.key)) {
             return Err(refused(
                 entry.key_span,
                 "hagen does not know this field of a Kustomization",

@@ -61,11 +61,13 @@ pub(crate) mod survey;
 mod translate;
 pub(crate) mod unapplied;
 
+pub(crate) use built_in::OverlayEdits;
 pub(crate) use chart_directory::ChartDirectory;
 pub(crate) use deployer::is_deployer;
 pub(crate) use entry::{BuildEntry, ClusterChoice};
 pub(crate) use expanded::ExpandedEntry;
 pub(crate) use output::BuildOutput;
+pub(crate) use part::apply_overlay;
 pub(crate) use queue::{BuildProgress, expand_entry};
 pub(crate) use record::{BuildAssumption, BuildError, BuildGap, BuildName, BuildOwner};
 pub(crate) use references::{DeployedName, ReferencedObjects};

@@ -43,6 +43,8 @@ pub(crate) struct BuildOutput {
     pub omitted_charts: Vec<(String, BuildGap)>,
     /// The same for the dependencies of a local chart.
     pub omitted_dependencies: Vec<(String, BuildGap)>,
+    /// Whether a chart may have taken another branch than it takes in the cluster.
+    pub has_unknown_condition: bool,
     pub notes: OverlayNotes,
     pub used: BTreeSet<u32>,
     pub inputs: BTreeSet<u32>,
@@ -119,6 +121,7 @@ impl BuildOutput {
             owner: name.owner,
             omitted_charts: record.omitted_charts,
             omitted_dependencies: record.omitted_dependencies,
+            has_unknown_condition: record.has_unknown_condition,
             notes: record.notes,
             used: record.used,
             inputs: record.inputs,
@@ -142,6 +145,15 @@ impl BuildOutput {
     /// Whether Kustomize or Helm has made the objects.
     pub(crate) const fn is_printed(&self) -> bool {
         self.traced.printed.is_some()
+    }
+
+    pub(crate) fn name(&self) -> BuildName {
+        BuildName {
+            label: self.label.clone(),
+            directory: self.directory.clone(),
+            anchor: self.anchor,
+            owner: self.owner.clone(),
+        }
     }
 
     /// The objects as they were built. Unlike `files`, they include those of which no reader knows the kind.

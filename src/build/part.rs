@@ -3,12 +3,12 @@
 use std::cell::LazyCell;
 use std::path::{Path, PathBuf};
 
-use super::built_in;
+use super::built_in::{self, OverlayEdits};
 use super::deployer::FoundDeployer;
 use super::job::{BuildJob, CollectedJob};
 use super::kustomize;
-use super::nodes::{api_group, field_mut, given_text, set_text, size_in_bytes};
-use super::output::TracedObjects;
+use super::nodes::{api_group, empty_map, field_mut, given_text, set_text, size_in_bytes};
+use super::output::{BuildOutput, TracedObjects};
 use super::printed::parse_objects;
 use super::program::BuildInput;
 use super::record::{BuildGap, BuildName, BuildRecord, GapResult};
@@ -17,7 +17,7 @@ use super::repository::{BuildRepository, BuildResult, directory_of, display_name
 use super::request::BuildRequest;
 use super::runner::BuildEngine;
 use super::secrets;
-use super::substitution::{VariableSources, substitute};
+use super::substitution::{UnknownVariables, VariableSources, substitute};
 use crate::diagnostics::Diagnostic;
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Source, Span};
@@ -117,6 +117,30 @@ impl BuildPart<PreparedBuild> {
     }
 }
 
+/// Applies the Kustomization in a file with the built-in engine. `None` if it reaches a limit.
+pub(crate) fn apply_overlay(
+    repository: &mut BuildRepository,
+    kustomization: &Path,
+    edits: OverlayEdits,
+) -> Option<BuildOutput> {
+    let directory = directory_of(kustomization);
+    let name = BuildName {
+        label: display_name(directory),
+        directory: display_name(directory),
+        anchor: start_of(repository.source_index(kustomization)),
+        owner: None,
+    };
+    let request = BuildRequest::Overlay {
+        directory: directory.to_path_buf(),
+        edit: empty_map(name.anchor),
+    };
+    let mut record = BuildRecord::default();
+    let objects = built_in::build(repository, &request, name.anchor, edits, &mut record).ok()?;
+    record.inputs.clone_from(&record.used);
+    let traced = TracedObjects { objects, printed: None };
+    Some(BuildOutput::from_objects(name, record, traced))
+}
+
 /// Reads a request with the built-in engine.
 fn build_into(
     repository: &mut BuildRepository,
@@ -125,7 +149,7 @@ fn build_into(
     record: &mut BuildRecord,
 ) -> GapResult<Vec<Node>> {
     let mut own = BuildRecord::default();
-    let objects = built_in::build(repository, request, anchor, &mut own);
+    let objects = built_in::build(repository, request, anchor, OverlayEdits::Applied, &mut own);
     record.notes = std::mem::take(&mut own.notes);
     record.inputs.extend(&own.used);
     record.append(own);
@@ -286,12 +310,12 @@ impl BuiltPart {
         deployer: &FoundDeployer,
         referenced: &ReferencedObjects,
         sources: &[Source],
-        keeps_unknown_variables: bool,
+        unknown: UnknownVariables,
     ) {
         let variables = VariableSources {
             deployer,
             referenced,
-            keeps_unknown: keeps_unknown_variables,
+            unknown,
         };
         if let Ok(traced) = &mut self.content
             && let Err(problem) = substitute(traced, &variables, sources, &mut self.record)
@@ -331,6 +355,7 @@ impl BuiltPart {
         let is_printed =
             |text: &str| printed.source.text.contains(text) || decoded.iter().any(|value| value.contains(text));
         if let Some(value) = self.unknown_values.iter().find(|value| !is_printed(value.text(""))) {
+            self.record.has_unknown_condition = true;
             let cause = "this value is unknown, and may decide which objects the chart renders";
             self.record.gaps.push(BuildGap::new(
                 GapReason::Value,

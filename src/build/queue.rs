@@ -14,6 +14,7 @@ use super::references::{DeployedName, ReferencedObjects};
 use super::repository::BuildRepository;
 use super::roots::SourceRoots;
 use super::runner::BuildRunner;
+use super::substitution::UnknownVariables;
 use super::translate::{TranslatedDeployer, list_sync_paths, translate};
 use crate::diagnostics::gap::GapReason;
 use crate::document::Span;
@@ -227,10 +228,10 @@ impl DeployerQueue<'_> {
         }
         let inventory = &self.inventory;
         let repository = &*self.repository;
-        let keeps_unknown_variables = self.runner.keeps_unknown_variables;
+        let unknown = self.choose_unknown_variables();
         let built = self.batches.run(repository, prepared, |index, part| {
             let referenced = initial.unwrap_or(inventory.referenced_by(owners[index]));
-            part.apply_deployer(owners[index], referenced, &repository.sources, keeps_unknown_variables);
+            part.apply_deployer(owners[index], referenced, &repository.sources, unknown);
         });
         let mut built = built.into_iter();
         for (deployer, count) in deployers.iter().zip(counts) {
@@ -249,6 +250,16 @@ impl DeployerQueue<'_> {
             }
         }
         self.advance(deployers.len());
+    }
+
+    const fn choose_unknown_variables(&self) -> UnknownVariables {
+        if self.runner.keeps_unknown_variables {
+            UnknownVariables::AsWritten
+        } else if self.entry.is_inferred {
+            UnknownVariables::Placeholder
+        } else {
+            UnknownVariables::Empty
+        }
     }
 
     fn prepare_deployer(

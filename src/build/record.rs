@@ -149,6 +149,8 @@ pub(crate) struct BuildRecord {
     pub omitted_charts: Vec<(String, BuildGap)>,
     /// The names of the dependencies without which a local chart is rendered, each with its gap.
     pub omitted_dependencies: Vec<(String, BuildGap)>,
+    /// Whether a chart got an unknown value that it does not print, and may have used in a condition.
+    pub has_unknown_condition: bool,
     /// The directories that an ApplicationSet excludes.
     pub excluded_directories: BTreeSet<PathBuf>,
     /// It is empty unless the built-in engine has read the build.

@@ -1,6 +1,6 @@
 //! Reads the files that builds need, and refuses every path that leaves the repository.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -99,6 +99,7 @@ impl BuildRepository {
             accepts_gaps: self.accepts_gaps,
             ..Self::open(&self.top, FormerFiles::new())
         };
+        checkout.files.known.clone_from(&self.files.known);
         for (path, file) in &self.indices {
             let real = self.files.resolve(path).real;
             if !self.files.is_changed(&real) && checkout.files.resolve(path).real == real {
@@ -106,6 +107,11 @@ impl BuildRepository {
             }
         }
         checkout
+    }
+
+    /// Hides all other files. It must precede the first look at a file.
+    pub(crate) fn restrict_to(&mut self, files: Arc<HashSet<PathBuf>>) {
+        self.files.known = Some(files);
     }
 
     /// The addresses of the git remotes of the checkout.

@@ -1,10 +1,10 @@
 //! The files and directories of the checkout, or of an earlier revision of it. All paths are absolute.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ffi::OsString;
 use std::ops::Bound;
 use std::path::{Component, Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 const MAX_FILE_BYTES: u64 = 16 << 20;
 /// The most links that lead to each other. More than that are taken for a loop.
@@ -39,6 +39,8 @@ impl ResolvedPath {
 pub(super) struct RevisionFiles {
     top: PathBuf,
     former: FormerFiles,
+    /// If it is set, no other file or link exists.
+    pub known: Option<Arc<HashSet<PathBuf>>>,
     /// Resolving links is the main cost of a walk.
     resolved: Mutex<HashMap<OsString, ResolvedPath>>,
 }
@@ -48,6 +50,7 @@ impl RevisionFiles {
         Self {
             top: top.to_path_buf(),
             former,
+            known: None,
             resolved: Mutex::default(),
         }
     }
@@ -95,10 +98,12 @@ impl RevisionFiles {
         let Ok(metadata) = path.symlink_metadata() else {
             return ResolvedPath::new(path, PathType::Other);
         };
-        if metadata.is_file() {
-            ResolvedPath::new(path, PathType::File)
-        } else if metadata.is_dir() {
+        if metadata.is_dir() {
             ResolvedPath::new(path, PathType::Directory)
+        } else if self.known.as_ref().is_some_and(|known| !known.contains(&path)) {
+            ResolvedPath::new(path, PathType::Other)
+        } else if metadata.is_file() {
+            ResolvedPath::new(path, PathType::File)
         } else {
             let written = path.read_link().ok();
             let target = written.and_then(|written| self.follow_link(&path, &written, links));

@@ -27,6 +27,7 @@ enum VariableDoubt {
     /// An unread source may override the default.
     Default,
     Unread,
+    Undefined,
     Secret,
     /// The expression changes the value, as in `${NAME/a/b}`.
     Function,
@@ -38,23 +39,33 @@ struct OutputTooLarge;
 struct VariableExpander {
     /// `None` for a value that is encrypted, or that must stay out of reports.
     values: BTreeMap<String, Option<String>>,
-    /// The places of the values. They are known only with `keeps_unknown`, and then stand for the fields that use them.
+    /// The places of the values. They are known only with [`UnknownVariables::AsWritten`], and then stand for the fields that use them.
     places: BTreeMap<String, Span>,
     /// The last source that is not in the files.
     unread: Option<DeployedName>,
     /// The doubts about the current object, each with the name of its variable.
     doubts: BTreeSet<(String, VariableDoubt)>,
     written_bytes: usize,
-    /// Whether a variable without a value or a default stays as it is written.
-    keeps_unknown: bool,
+    unknown: UnknownVariables,
 }
 
 /// Where the variables of a build come from.
 pub(super) struct VariableSources<'a> {
     pub deployer: &'a FoundDeployer,
     pub referenced: &'a ReferencedObjects,
-    /// Whether a variable without a value or a default stays as it is written. No Secret is read then.
-    pub keeps_unknown: bool,
+    pub unknown: UnknownVariables,
+}
+
+/// What becomes of a variable without a value or a default.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum UnknownVariables {
+    /// As in Flux, it is empty unless a source is not in the files.
+    #[default]
+    Empty,
+    /// A deployer above the entry may add further sources, so it becomes a placeholder.
+    Placeholder,
+    /// No Secret is read either.
+    AsWritten,
 }
 
 /// Substitutes in each object that Flux does not exempt.
@@ -147,10 +158,10 @@ impl VariableExpander {
         let VariableSources {
             deployer,
             referenced,
-            keeps_unknown,
+            unknown,
         } = *variables;
         let mut expander = Self {
-            keeps_unknown,
+            unknown,
             ..Self::default()
         };
         let post_build = deployer.spec().child("postBuild");
@@ -164,7 +175,7 @@ impl VariableExpander {
             record
                 .used
                 .extend(elsewhere.into_iter().flat_map(scalars).map(|value| value.span.file));
-            let is_readable = !keeps_unknown || name.kind != "Secret";
+            let is_readable = unknown != UnknownVariables::AsWritten || name.kind != "Secret";
             if let Some(source) = elsewhere.or(in_build).filter(|_| is_readable) {
                 expander.add_source(source);
                 continue;
@@ -196,7 +207,7 @@ impl VariableExpander {
     fn add_value(&mut self, name: &str, value: Option<&Node>) {
         let text = value.map(|value| value.text("").replace('\n', ""));
         self.values.insert(name.to_owned(), text);
-        if let Some(value) = value.filter(|_| self.keeps_unknown) {
+        if let Some(value) = value.filter(|_| self.unknown == UnknownVariables::AsWritten) {
             self.places.insert(name.to_owned(), value.span);
         }
     }
@@ -269,12 +280,14 @@ impl VariableExpander {
             .iter()
             .find_map(|operator| operation.strip_prefix(operator));
         let is_supported = depth < MAX_NESTING && (operation.is_empty() || default.is_some());
-        if self.keeps_unknown && !(is_supported && (default.is_some() || self.values.contains_key(name))) {
+        let is_known = is_supported && (default.is_some() || self.values.contains_key(name));
+        if self.unknown == UnknownVariables::AsWritten && !is_known {
             return self.write(&format!("${{{expression}}}"), out);
         }
         let doubt = match self.values.get(name).cloned() {
             Some(None) => VariableDoubt::Secret,
             None if self.unread.is_some() && default.is_none() => VariableDoubt::Unread,
+            None if self.unknown == UnknownVariables::Placeholder && default.is_none() => VariableDoubt::Undefined,
             _ if !is_supported => VariableDoubt::Function,
             Some(Some(value)) if !value.is_empty() => return self.write(&value, out),
             value => {
@@ -312,6 +325,7 @@ impl VariableExpander {
                 );
             }
             VariableDoubt::Unread => format!("{unread} is not in the files"),
+            VariableDoubt::Undefined => "no source in the files defines it".to_owned(),
             VariableDoubt::Secret => "its value is secret".to_owned(),
             VariableDoubt::Function => "hagen evaluates no expression but a default".to_owned(),
         };

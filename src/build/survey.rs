@@ -40,7 +40,7 @@ pub(crate) struct SurveyedEntry {
 }
 
 impl SurveyedEntry {
-    fn follows_deployers(&self) -> bool {
+    pub(crate) fn follows_deployers(&self) -> bool {
         let mut outputs = self.expanded.outputs.iter();
         outputs.any(|output| output.owner.is_some() && !output.objects().is_empty())
     }

@@ -12,17 +12,51 @@ pub(crate) enum UnappliedReason {
     FieldInput,
     /// An item of `generators`, which may be a plugin, or a file that it names.
     Generator,
+    /// A generator of a ConfigMap or Secret whose name gets a hash of its data, or a file of that generator.
+    HashSuffix,
+    /// An item of `helmCharts`.
+    Chart,
     /// A field that also changes objects which were not read.
     FieldOfUnread(&'static str),
     /// A patch that cannot be read, or whose target is not among the objects.
     Patch,
-    /// A JSON patch with an operation that does not fit its target.
-    FailedPatch,
+    /// Something on which Kustomize fails.
+    Rejected(OverlayFault),
     Remote,
     Missing,
     Unreadable,
     /// A Kustomization that includes itself.
     Cycle,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum OverlayFault {
+    /// An operation of a JSON patch that does not fit its target.
+    Operation,
+    Duplicate,
+    /// An item of `replicas` that names no workload.
+    Replicas,
+    UnknownField,
+}
+
+impl OverlayFault {
+    const fn cause(self) -> &'static str {
+        match self {
+            Self::Operation => "an operation of a JSON patch does not fit its target, so Kustomize fails",
+            Self::Duplicate => "the Kustomization includes an object twice, so Kustomize fails",
+            Self::Replicas => "an item of `replicas` names no workload, so Kustomize fails",
+            Self::UnknownField => "hagen does not know a field of the Kustomization, and Kustomize may fail on it",
+        }
+    }
+
+    const fn next_step(self) -> &'static str {
+        match self {
+            Self::Operation => "correct the operation's `path`, or add the map or list above that path first",
+            Self::Duplicate => "remove one definition, or turn it into a patch",
+            Self::Replicas => "correct its `name`",
+            Self::UnknownField => "correct the field's name",
+        }
+    }
 }
 
 const BUILD: &str = "run with `--build`";
@@ -32,10 +66,20 @@ impl UnappliedReason {
     const fn outlasts_partial_build(self) -> bool {
         match self {
             Self::Generator | Self::FieldOfUnread(_) | Self::Patch | Self::Remote => true,
-            Self::Field(_) | Self::FieldInput | Self::FailedPatch | Self::Missing | Self::Unreadable | Self::Cycle => {
-                false
-            }
+            Self::HashSuffix
+            | Self::Chart
+            | Self::Field(_)
+            | Self::FieldInput
+            | Self::Rejected(_)
+            | Self::Missing
+            | Self::Unreadable
+            | Self::Cycle => false,
         }
+    }
+
+    /// Whether the objects have the same contents as those of Kustomize, and refer to each other in the same way.
+    pub(crate) fn changes_only_names(self) -> bool {
+        self == Self::HashSuffix
     }
 
     pub(crate) fn cause(self) -> String {
@@ -43,8 +87,10 @@ impl UnappliedReason {
             Self::Field(key) => return format!("the effect of `{key}` is known only after a build"),
             Self::FieldOfUnread(key) => return format!("`{key}` may also change objects that were not read"),
             Self::FieldInput | Self::Generator => "a generator or transformer of Kustomize was not run",
+            Self::HashSuffix => "the generated object gets a new name, which restarts the pods that use it",
+            Self::Chart => "a chart of `helmCharts` was not rendered",
             Self::Patch => "a patch cannot be read, or the target is not in the files",
-            Self::FailedPatch => "an operation of a JSON patch does not fit its target, so Kustomize fails",
+            Self::Rejected(fault) => fault.cause(),
             Self::Remote => "the objects come from another repository",
             Self::Missing => "a listed path is not in this repository",
             Self::Unreadable => "a listed file is not a readable manifest",
@@ -55,14 +101,20 @@ impl UnappliedReason {
 
     pub(crate) fn next_step(self, runs_programs: bool) -> &'static str {
         match self {
-            Self::Field(_) | Self::FieldInput | Self::Generator | Self::FieldOfUnread(_) | Self::Patch => {
+            Self::HashSuffix
+            | Self::Chart
+            | Self::Field(_)
+            | Self::FieldInput
+            | Self::Generator
+            | Self::FieldOfUnread(_)
+            | Self::Patch => {
                 if runs_programs {
                     "build the Kustomization yourself, and review its output"
                 } else {
                     BUILD
                 }
             }
-            Self::FailedPatch => "correct the operation's `path`, or add the map or list above that path first",
+            Self::Rejected(fault) => fault.next_step(),
             Self::Remote => "review that repository too",
             Self::Missing => "correct the path, or review what it deploys",
             Self::Unreadable => "run `hagen check --files` on it",
@@ -106,6 +158,8 @@ pub(crate) struct OverlayNotes {
     pub lone_patches: Vec<Node>,
     /// The number of remote bases, charts and generators, whose objects are unknown.
     pub unread_sources: usize,
+    /// Whether a Kustomization has patches, images or replica counts.
+    pub has_edits: bool,
 }
 
 impl OverlayNotes {

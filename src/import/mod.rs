@@ -79,7 +79,9 @@ pub(crate) struct Imported {
     /// The parts of the sources that could not be read.
     pub gaps: Vec<String>,
     pub build: BuildNotes,
-    /// Whether plain manifests were left out because an overlay or a deployer may change them.
+    /// Whether some objects come from a build, so that no file has them as they are.
+    pub is_built: bool,
+    /// Whether a run without `--build` has left out manifests, or changes to them.
     pub lacks_base: bool,
     /// The sources as `diff --against` takes them.
     pub paths: Vec<String>,
@@ -333,6 +335,7 @@ pub(crate) fn import_blueprint(
         conflicts,
         gaps,
         build: sources.build.clone(),
+        is_built: !sources.built.is_empty(),
         lacks_base: sources.lacks_base,
         paths: sources.paths.clone(),
         namespaces: scope.namespaces.clone(),

@@ -9,25 +9,25 @@ use super::{SourceError, read_regular_file};
 use crate::document::{Source, plain, text, yaml};
 use crate::kubernetes::tree::ObjectTree;
 
-/// The text and the fields of a directory's Kustomization. The fields of a link or an unreadable file are null.
-pub(super) fn read_kustomization(directory: &Path) -> Option<(String, Value)> {
+/// The fields of a directory's Kustomization. The fields of a link or an unreadable file are null.
+fn read_kustomization(directory: &Path) -> Option<Value> {
     let files = ["kustomization.yaml", "kustomization.yml", "Kustomization"].map(|name| directory.join(name));
     let file = files.iter().find(|file| file.is_file())?;
     let text = read_regular_file(file).ok().and_then(|bytes| text::decode(bytes).ok());
     let text = text.unwrap_or_default();
-    let (documents, _) = yaml::parse_foreign(&Source::new(String::new(), text.clone()), 0);
-    Some((text, documents.first().map(plain::json).unwrap_or_default()))
+    let (documents, _) = yaml::parse_foreign(&Source::new(String::new(), text), 0);
+    Some(documents.first().map(plain::json).unwrap_or_default())
 }
 
 /// Whether a Kustomization takes its resources as they are.
-pub(super) fn only_lists(fields: &Value) -> bool {
+fn only_lists(fields: &Value) -> bool {
     let is_neutral = |(key, _)| ["apiVersion", "kind", "metadata", "resources"].contains(&key);
     fields.is_object() && fields.entries().all(is_neutral)
 }
 
 /// Whether a directory has a Kustomization that does more than list the files beside it.
-pub(super) fn changes_files(directory: &Path) -> bool {
-    let Some((_, fields @ Value::Object(_))) = read_kustomization(directory) else {
+pub(crate) fn changes_files(directory: &Path) -> bool {
+    let Some(fields @ Value::Object(_)) = read_kustomization(directory) else {
         return false;
     };
     let is_beside = |name: &Value| {

@@ -4,7 +4,7 @@
 pub(crate) mod datastores;
 mod dump;
 mod git;
-mod kustomize;
+pub(crate) mod kustomize;
 pub(crate) mod layout;
 #[cfg(feature = "live")]
 pub mod live;
@@ -23,14 +23,14 @@ use std::path::{Path, PathBuf};
 use anyhow::anyhow;
 use serde_json::Value;
 
-/// The field manager that hagen's objects are applied with.
-pub const HAGEN: &str = "hagen";
-
 pub use crate::kubernetes::id::ObjectId;
 pub use crate::write::LockedFile;
 pub use layout::{Layout, Member};
 pub use tree::{Tree, TreeOwner, Written};
 pub use wanted::{Cluster, LiveKind, QueryOptions, Server, Wanted, Zone};
+
+/// The field manager that hagen's objects are applied with.
+pub const HAGEN: &str = "hagen";
 
 const MAX_FILE_BYTES: u64 = 1 << 30;
 
@@ -294,7 +294,7 @@ pub fn tree_of(source: &str, owner: TreeOwner<'_>) -> Result<Tree, SourceError> 
 }
 
 /// Splits `NAME=PATH`, unless a file is called like that.
-fn split_prefix(source: &str) -> (Option<String>, &str) {
+pub(crate) fn split_prefix(source: &str) -> (Option<String>, &str) {
     let is_name = |name: &str| !name.is_empty() && !name.starts_with(['.', '/']) && !Path::new(source).exists();
     let named = source.split_once('=').filter(|(name, _)| is_name(name));
     named.map_or((None, source), |(name, path)| (Some(name.to_owned()), path))

@@ -27,6 +27,7 @@ mod noise;
 mod object_levels;
 mod operators;
 mod overlays;
+mod patched_objects;
 mod patches;
 #[cfg(feature = "rego")]
 mod policies;

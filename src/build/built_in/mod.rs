@@ -3,6 +3,7 @@
 //! Unlike Kustomize, it goes on after a part that it cannot apply, and puts that part into the record of the build.
 //! Each span of its objects points into the file that wrote the field.
 
+mod generators;
 mod included;
 mod overlay;
 mod patches;
@@ -15,19 +16,21 @@ use super::repository::BuildRepository;
 use super::request::BuildRequest;
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Span};
+pub(crate) use overlay::OverlayEdits;
 use overlay::OverlayReader;
 
 pub(super) fn build(
     repository: &mut BuildRepository,
     request: &BuildRequest,
     anchor: Span,
+    edits: OverlayEdits,
     record: &mut BuildRecord,
 ) -> GapResult<Vec<Node>> {
     let objects = match request {
         BuildRequest::Objects(objects) => return Ok(objects.clone()),
-        BuildRequest::Files { files, .. } => OverlayReader::new(repository, record, anchor).read_files(files)?,
+        BuildRequest::Files { files, .. } => OverlayReader::new(repository, record, anchor, edits).read_files(files)?,
         BuildRequest::Overlay { directory, edit } => {
-            OverlayReader::new(repository, record, anchor).read_directory(directory, edit)?
+            OverlayReader::new(repository, record, anchor, edits).read_directory(directory, edit)?
         }
         BuildRequest::Chart { release, .. } => {
             let description = release.local_directory().map(|directory| directory.join("Chart.yaml"));

@@ -1,37 +1,42 @@
 //! Collects the objects that a Kustomization includes, and changes them in Kustomize's order.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use super::generators::GENERATOR_KINDS;
 use super::included::IncludedObject;
 use super::patches::{PatchSelector, apply_patch, deletes, describe_target};
 use super::transformers::{set_images, set_metadata, set_replicas};
+use crate::build::field::whole_file;
 use crate::build::kustomization::apply_edit;
+use crate::build::kustomize::list_known_fields;
 use crate::build::listing::{find_kustomization, is_kustomization};
 use crate::build::manifest::ManifestFile;
-use crate::build::nodes::{given_text, scalars};
+use crate::build::nodes::{given_text, is_true, scalars, text_node};
 use crate::build::record::{BuildGap, BuildRecord, GapResult};
 use crate::build::repository::{BuildRepository, directory_of, display_name, start_of};
-use crate::build::unapplied::{AppliedKustomization, UnappliedPart, UnappliedReason, digest_of, digest_of_tree};
+use crate::build::unapplied::{
+    AppliedKustomization, OverlayFault, UnappliedPart, UnappliedReason, digest_of, digest_of_tree,
+};
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Span};
 use crate::env::paths::normalize;
+use crate::knowledge::placeholders::placeholder;
+use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::parse_inline_yaml;
 
 /// The fields that change objects, and that only Kustomize applies.
-const UNAPPLIED_FIELDS: [&str; 12] = [
-    "configMapGenerator",
+const UNAPPLIED_FIELDS: [&str; 10] = [
     "configurations",
     "crds",
-    "generatorOptions",
     "generators",
     "helmChartInflationGenerator",
     "helmGlobals",
+    "imageTags",
     "openapi",
     "replacements",
-    "secretGenerator",
     "transformers",
     "vars",
 ];
@@ -53,11 +58,23 @@ const MAX_DEPTH: usize = 64;
 const MAX_INCLUSIONS: usize = 5_000;
 const MAX_INCLUDED_MIB: usize = 256;
 
+fn is_known_field(key: &str) -> bool {
+    key == "helmCharts" || UNAPPLIED_FIELDS.contains(&key) || list_known_fields().any(|known| known == key)
+}
+
+/// What becomes of the patches, images and replica counts of the Kustomizations.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum OverlayEdits {
+    Applied,
+    Skipped,
+}
+
 /// Reads everything that one build includes.
 pub(super) struct OverlayReader<'a> {
     repository: &'a mut BuildRepository,
     record: &'a mut BuildRecord,
     anchor: Span,
+    edits: OverlayEdits,
     /// The Kustomizations that are being read.
     open: Vec<u32>,
     inclusions: BTreeMap<u32, usize>,
@@ -65,11 +82,17 @@ pub(super) struct OverlayReader<'a> {
 }
 
 impl<'a> OverlayReader<'a> {
-    pub(super) const fn new(repository: &'a mut BuildRepository, record: &'a mut BuildRecord, anchor: Span) -> Self {
+    pub(super) const fn new(
+        repository: &'a mut BuildRepository,
+        record: &'a mut BuildRecord,
+        anchor: Span,
+        edits: OverlayEdits,
+    ) -> Self {
         Self {
             repository,
             record,
             anchor,
+            edits,
             open: Vec::new(),
             inclusions: BTreeMap::new(),
             included_bytes: 0,
@@ -95,6 +118,14 @@ impl<'a> OverlayReader<'a> {
         match find_kustomization(self.repository, &directory) {
             Some(path) => self.include(&path, edit, &mut objects)?,
             None => self.apply_fields(&directory, edit, &mut objects)?,
+        }
+
+        let mut ids = BTreeSet::new();
+        for object in objects
+            .iter()
+            .filter(|object| !ids.insert(ObjectId::in_cluster(&*object.node)))
+        {
+            self.skip_field(UnappliedReason::Rejected(OverlayFault::Duplicate), &object.node);
         }
         Ok(objects)
     }
@@ -205,6 +236,7 @@ impl<'a> OverlayReader<'a> {
             }
         }
         self.record.notes.unread_sources += entries("helmCharts").chain(entries("generators")).count();
+        self.apply_generators(directory, fields, objects);
         for entry in entries("components") {
             if let Some(path) = self.resolve_entry(directory, entry) {
                 self.include(&path, Node::null(), objects)?;
@@ -212,27 +244,85 @@ impl<'a> OverlayReader<'a> {
         }
 
         let is_complete = self.record.notes.unread_sources == unrelated_sources;
-        for entry in entries("patchesStrategicMerge").chain(entries("patches")) {
+        for entry in self.take_edits(fields, "patchesStrategicMerge") {
+            self.apply_patch_entry(directory, entry, objects, is_complete);
+        }
+        for entry in self.take_edits(fields, "patches") {
             self.apply_patch_entry(directory, entry, objects, is_complete);
         }
         set_metadata(objects, fields);
-        for entry in entries("patchesJson6902") {
+        for entry in self.take_edits(fields, "patchesJson6902") {
             self.apply_patch_entry(directory, entry, objects, is_complete);
         }
-        for object in objects.iter_mut() {
-            set_replicas(object, fields.child("replicas").items());
-            set_images(object, fields.child("images").items());
+        for entry in self.take_edits(fields, "replicas") {
+            if !set_replicas(objects, entry) && is_complete {
+                self.skip_field(UnappliedReason::Rejected(OverlayFault::Replicas), entry);
+            }
         }
+        set_images(objects, &self.take_edits(fields, "images"));
 
         self.skip_unapplied(directory, fields, objects);
         for key in TRANSFORMING_FIELDS {
             if !is_complete {
                 self.skip_field(UnappliedReason::FieldOfUnread(key), fields.child(key));
             } else if fields.get("configurations").is_some() {
-                self.skip_field(UnappliedReason::Field(key), fields.child(key));
+                self.skip_field(UnappliedReason::Field("configurations"), fields.child(key));
             }
         }
         Ok(())
+    }
+
+    /// The items of a field that edits objects, unless the edits are skipped.
+    fn take_edits<'f>(&mut self, fields: &'f Node, key: &str) -> Vec<&'f Node> {
+        let items = fields.child(key).items().iter();
+        let edits = Vec::from_iter(items.filter(|item| item.is_set() && self.edits == OverlayEdits::Applied));
+        self.record.notes.has_edits |= !edits.is_empty();
+        edits
+    }
+
+    fn apply_generators(&mut self, directory: &Path, fields: &Node, objects: &mut Vec<IncludedObject>) {
+        let options = fields.child("generatorOptions");
+        for kind in GENERATOR_KINDS {
+            for generator in fields.child(kind.field).items() {
+                let has_suffix = ![options, generator.child("options")]
+                    .iter()
+                    .any(|options| is_true(options, "disableNameSuffixHash"));
+                let mut read_input = |written: &str, entry: &Node| {
+                    let path = normalize(&directory.join(written));
+                    self.read_generator_input(&path, entry, has_suffix)
+                };
+                if !kind.apply(generator, options, objects, &mut read_input) {
+                    self.skip_field(UnappliedReason::Patch, generator);
+                } else if has_suffix {
+                    self.skip_field(UnappliedReason::HashSuffix, generator);
+                }
+            }
+        }
+    }
+
+    /// A file that is no text gives a value that stands for its bytes.
+    fn read_generator_input(&mut self, path: &Path, entry: &Node, has_suffix: bool) -> Option<Node> {
+        let Some(path) = self.follow_links(path).filter(|path| self.repository.is_file(path)) else {
+            self.skip_field(UnappliedReason::Missing, entry);
+            return None;
+        };
+        let file = self.repository.source_index(&path);
+        self.record.used.insert(file);
+        if has_suffix {
+            self.skip_file(UnappliedReason::HashSuffix, &path);
+        }
+
+        let text = &self.repository.sources[file as usize].text;
+        self.included_bytes += text.len();
+        // Past the limit, a file counts as data that is not read.
+        let is_within_limit = self.included_bytes <= MAX_INCLUDED_MIB << 20;
+        let span = whole_file(&self.repository.sources, file);
+        if !text.is_empty() && is_within_limit {
+            return Some(text_node(text, span));
+        }
+        let bytes = self.repository.peek_bytes(&path).filter(|bytes| !bytes.is_empty());
+        let stand_in = bytes.map(|bytes| placeholder(&format!("data-{:016x}", digest_of(bytes))));
+        Some(text_node(&stand_in.unwrap_or_default(), span))
     }
 
     /// The file or directory behind a path; `None` if it is missing, or lies outside the repository.
@@ -297,7 +387,7 @@ impl<'a> OverlayReader<'a> {
                 !deletes(patch)
             });
             for operation in failed {
-                self.skip_field(UnappliedReason::FailedPatch, operation);
+                self.skip_field(UnappliedReason::Rejected(OverlayFault::Operation), operation);
             }
 
             // A patch for all objects of a kind may rightly find none, but may also apply to unread objects.
@@ -323,6 +413,12 @@ impl<'a> OverlayReader<'a> {
                 self.skip_field(UnappliedReason::Field(key), field);
                 self.skip_named_files(UnappliedReason::FieldInput, directory, field);
             }
+        }
+        for (_, field) in fields.entries().filter(|(key, _)| !is_known_field(key)) {
+            self.skip_field(UnappliedReason::Rejected(OverlayFault::UnknownField), field);
+        }
+        for chart in fields.child("helmCharts").items() {
+            self.skip_field(UnappliedReason::Chart, chart);
         }
         for entry in fields.child("labels").items() {
             if entry.get("fields").is_some() {

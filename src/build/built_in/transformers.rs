@@ -3,19 +3,47 @@
 use std::collections::BTreeSet;
 
 use super::included::IncludedObject;
-use crate::build::nodes::{field_mut, given_text, is_true, items_mut, text_node};
+use crate::build::nodes::{api_group, field_mut, given_text, is_true, items_mut, text_node};
 use crate::document::{Node, NodeKind};
 use crate::knowledge::image::ImageName;
 use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::kinds::{is_cluster_scoped, template_path};
 use crate::kubernetes::tree::ObjectTree;
 
-/// The references that follow a renamed object and that ratings depend on: the field, and the kind that it names.
-const REFERENCES: [(&str, &str); 4] = [
-    ("claimName", "PersistentVolumeClaim"),
-    ("serviceName", "Service"),
-    ("storageClassName", "StorageClass"),
-    ("volumeName", "PersistentVolume"),
+/// A field that follows the object which it names.
+struct NameReference {
+    /// The key of the map that has the field, or of the list of such maps.
+    parent: &'static str,
+    field: &'static str,
+    /// `None` if the field `kind` beside it says so.
+    kind: Option<&'static str>,
+}
+
+const fn reference(parent: &'static str, field: &'static str, kind: Option<&'static str>) -> NameReference {
+    NameReference { parent, field, kind }
+}
+
+const REFERENCES: [NameReference; 20] = [
+    reference("configMap", "name", Some("ConfigMap")),
+    reference("configMapKeyRef", "name", Some("ConfigMap")),
+    reference("configMapRef", "name", Some("ConfigMap")),
+    reference("imagePullSecrets", "name", Some("Secret")),
+    reference("persistentVolumeClaim", "claimName", Some("PersistentVolumeClaim")),
+    reference("roleRef", "name", None),
+    reference("scaleTargetRef", "name", None),
+    reference("secret", "name", Some("Secret")),
+    reference("secret", "secretName", Some("Secret")),
+    reference("secretKeyRef", "name", Some("Secret")),
+    reference("secretRef", "name", Some("Secret")),
+    reference("service", "name", Some("Service")),
+    reference("spec", "priorityClassName", Some("PriorityClass")),
+    reference("spec", "serviceAccountName", Some("ServiceAccount")),
+    reference("spec", "serviceName", Some("Service")),
+    reference("spec", "storageClassName", Some("StorageClass")),
+    reference("spec", "volumeName", Some("PersistentVolume")),
+    reference("subjects", "name", None),
+    reference("tls", "secretName", Some("Secret")),
+    reference("valuesFrom", "name", None),
 ];
 
 /// Sets the namespace, the names, the labels and the annotations.
@@ -79,12 +107,32 @@ fn rename(objects: &mut [IncludedObject], fields: &Node) {
         }
         object.remember_id();
         extend(path_mut(object.edit(), "metadata.name"));
-        visit_fields(object.edit(), &|key, value| {
-            let kind = REFERENCES.iter().find(|(field, _)| *field == key);
-            if kind.is_some_and(|(_, kind)| known.contains(&((*kind).to_owned(), value.text("").to_owned()))) {
-                extend(value);
-            }
-        });
+        if has_known_references(&object.node) {
+            visit_fields(object.edit(), &|key, value| follow_renamed(key, value, &known, &extend));
+        }
+    }
+}
+
+/// Kustomize knows only the references of Kubernetes' own kinds. A HelmRelease needs a `configurations` entry, without
+/// which it would not find its renamed values.
+fn has_known_references(object: &Node) -> bool {
+    let group = api_group(object);
+    !group.contains('.') || group.ends_with(".k8s.io") || object.text("kind") == "HelmRelease"
+}
+
+/// Extends the references in the value of a key that name one of the `renamed` objects, which are kinds and names.
+fn follow_renamed(key: &str, value: &mut Node, renamed: &BTreeSet<(String, String)>, extend: &impl Fn(&mut Node)) {
+    if let NodeKind::List(items) = &mut value.kind {
+        for item in items {
+            follow_renamed(key, item, renamed, extend);
+        }
+        return;
+    }
+    for reference in REFERENCES.iter().filter(|reference| reference.parent == key) {
+        let kind = reference.kind.unwrap_or(value.text("kind"));
+        if renamed.contains(&(kind.to_owned(), value.text(reference.field).to_owned())) {
+            extend(field_mut(value, reference.field));
+        }
     }
 }
 
@@ -127,26 +175,26 @@ fn add_to_templates(object: &mut IncludedObject, field: &str, pairs: &Node) {
     }
 }
 
-pub(super) fn set_replicas(object: &mut IncludedObject, entries: &[Node]) {
-    if !matches!(
-        object.node.text("kind"),
-        "Deployment" | "StatefulSet" | "ReplicaSet" | "ReplicationController"
-    ) {
-        return;
-    }
-    for entry in entries {
-        let name = entry.text("name");
-        if object.node.text("metadata.name") == name || object.former_ids.iter().any(|id| id.name == name) {
+/// Applies one item of `replicas`, and returns whether it names a workload.
+pub(super) fn set_replicas(objects: &mut [IncludedObject], entry: &Node) -> bool {
+    let name = entry.text("name");
+    let mut is_found = false;
+    for object in objects {
+        let is_scalable = matches!(
+            object.node.text("kind"),
+            "Deployment" | "StatefulSet" | "ReplicaSet" | "ReplicationController"
+        );
+        let has_name = object.node.text("metadata.name") == name || object.former_ids.iter().any(|id| id.name == name);
+        if is_scalable && has_name {
             *path_mut(object.edit(), "spec.replicas") = entry.child("count").clone();
+            is_found = true;
         }
     }
+    is_found
 }
 
-pub(super) fn set_images(object: &mut IncludedObject, entries: &[Node]) {
-    if entries.is_empty() {
-        return;
-    }
-    visit_fields(object.edit(), &|key, value| {
+pub(super) fn set_images(objects: &mut [IncludedObject], entries: &[&Node]) {
+    let set_in_containers = |key: &str, value: &mut Node| {
         if matches!(key, "containers" | "initContainers")
             && let NodeKind::List(containers) = &mut value.kind
         {
@@ -154,7 +202,16 @@ pub(super) fn set_images(object: &mut IncludedObject, entries: &[Node]) {
                 entries.iter().for_each(|entry| set_image(container, entry));
             }
         }
-    });
+    };
+    // Kustomize skips the schemas of custom kinds.
+    let may_have_images = |object: &&mut IncludedObject| object.node.text("kind") != "CustomResourceDefinition";
+    for object in objects
+        .iter_mut()
+        .filter(may_have_images)
+        .filter(|_| !entries.is_empty())
+    {
+        visit_fields(object.edit(), &set_in_containers);
+    }
 }
 
 fn set_image(container: &mut Node, entry: &Node) {

@@ -35,7 +35,13 @@ pub(super) struct FailedBuild {
     pub problem: Diagnostic,
 }
 
-/// The builds of a check; none without `--build`.
+/// A top-level overlay whose edits change an object.
+pub(super) struct PatchedOverlay {
+    pub patched: BuildOutput,
+    pub unpatched: BuildOutput,
+}
+
+/// The builds of a check. Without `--build`, it has only `patched` overlays.
 #[derive(Default)]
 pub(crate) struct BuildResults {
     /// The files of the check, then those that only builds read.
@@ -59,13 +65,16 @@ pub(crate) struct BuildResults {
     pub(super) installed: BTreeSet<Span>,
     pub(super) missing_paths: BTreeSet<CoverageGap>,
     pub(super) secrets: BTreeSet<String>,
-    /// The outputs behind the findings at each place.
+    pub(super) patched: Vec<PatchedOverlay>,
+    /// Without `--build`: the number of top-level overlays that include each file.
+    pub(super) overlay_counts: BTreeMap<u32, usize>,
+    /// The indices of the outputs, or of the patched overlays, behind the findings at each place.
     pub(super) causes: BTreeMap<Span, BTreeSet<usize>>,
 }
 
 /// Findings by id, level, place and title without names, each with the builds that have it.
 #[derive(Default)]
-struct MergedFindings<'a>(BTreeMap<FindingIdentity, Vec<(Diagnostic, Vec<&'a str>)>>);
+pub(super) struct MergedFindings<'a>(BTreeMap<FindingIdentity, Vec<(Diagnostic, Vec<&'a str>)>>);
 
 type FindingIdentity = (String, Level, Span, String);
 
@@ -96,6 +105,11 @@ impl BuildResults {
         self.outputs
             .iter()
             .map(|output| (output.label.as_str(), output.files()))
+    }
+
+    fn all_outputs(&self) -> impl Iterator<Item = &BuildOutput> {
+        let patched = self.patched.iter().map(|overlay| &overlay.patched);
+        self.outputs.iter().chain(patched)
     }
 
     pub(crate) fn failure_count(&self) -> usize {
@@ -221,7 +235,7 @@ impl BuildResults {
     /// Takes out the findings of the builds that read a changed file, wherever they point, and all failures.
     pub(crate) fn take_touched(&self, touched: &[PathBuf], findings: &mut Vec<Diagnostic>) -> Vec<Diagnostic> {
         let files = self.find_touched_files(touched);
-        let builds: Vec<bool> = self.outputs.iter().map(|own| !own.used.is_disjoint(&files)).collect();
+        let builds: Vec<bool> = self.all_outputs().map(|own| !own.used.is_disjoint(&files)).collect();
         let is_touched = |finding: &mut Diagnostic| {
             let mut causes = self.causes.get(&span_of(&finding.primary.place)).into_iter().flatten();
             is_build_failure(finding) || causes.any(|at| builds[*at])
@@ -233,8 +247,7 @@ impl BuildResults {
     fn secret_values(&self) -> impl Iterator<Item = &str> {
         // A user name in a Secret is often the name of the service, which every finding needs.
         let names: BTreeSet<&str> = self
-            .outputs
-            .iter()
+            .all_outputs()
             .flat_map(|own| secrets::object_names(own.files()))
             .collect();
         self.secrets
@@ -300,7 +313,7 @@ impl BuildResults {
 
 impl<'a> MergedFindings<'a> {
     /// Overlays rename objects, so titles are compared without these `names`.
-    fn add_build(&mut self, label: &'a str, findings: Vec<Diagnostic>, names: &BTreeSet<&str>) {
+    pub(super) fn add_build(&mut self, label: &'a str, findings: Vec<Diagnostic>, names: &BTreeSet<&str>) {
         let mut counts: BTreeMap<FindingIdentity, usize> = BTreeMap::new();
         for finding in findings {
             let parts = finding
@@ -324,7 +337,7 @@ impl<'a> MergedFindings<'a> {
         }
     }
 
-    fn into_findings(self) -> impl Iterator<Item = Diagnostic> {
+    pub(super) fn into_findings(self) -> impl Iterator<Item = Diagnostic> {
         self.0
             .into_values()
             .flatten()

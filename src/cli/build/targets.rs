@@ -41,9 +41,6 @@ pub(crate) fn build_all<'a>(
     runner: &BuildRunner,
     mut progress: ProgressLine,
 ) -> Result<BuildResults, Failure> {
-    if !args.build {
-        return Ok(BuildResults::default());
-    }
     let mut configured = args.charts.iter().filter(|_| former.is_none());
     if let Some(absent) = configured.find(|chart| !chart.directory.join(&chart.path).join("Chart.yaml").is_file()) {
         return Err(Failure::new(format!(

@@ -15,7 +15,7 @@ use crate::blueprint::load;
 use crate::blueprint::raw::{Policy, PolicyLevel};
 use crate::build::BuildRunner;
 use crate::cli::args::Check;
-use crate::cli::build::{BuildResults, FormerFiles, build_all, take_known_failures};
+use crate::cli::build::{BuildResults, apply_overlays, build_all, has_edits, take_known_failures};
 use crate::cli::build_progress::ProgressLine;
 use crate::cli::output::Console;
 use crate::cli::{Failure, paths};
@@ -55,6 +55,7 @@ pub(super) fn check_paths(
         flags,
         rego,
         runner: &runner,
+        since: since.as_ref(),
     };
     let mut results = run_rules(collected, None, check, ProgressLine::new(output), output)?;
     if results.is_empty && !may_be_nothing {
@@ -71,11 +72,14 @@ pub(super) fn check_paths(
         None => None,
         Some(None) => Some(compare_results(&results, &results)),
         Some(Some(former)) => {
-            let history = since.as_ref().zip(args.since.as_ref()).filter(|_| args.build);
-            let files = history
-                .map(|(since, revision)| since.former_files(revision))
-                .transpose()?;
-            let former = run_rules(former, files, check, ProgressLine::new(output), &mut Console::silent())?;
+            let revision = args.since.as_deref();
+            let former = run_rules(
+                former,
+                revision,
+                check,
+                ProgressLine::new(output),
+                &mut Console::silent(),
+            )?;
             Some(compare_results(&former, &results))
         }
     };
@@ -154,6 +158,7 @@ struct FileCheck<'a> {
     flags: &'a Flags,
     rego: Option<&'a RegoRules>,
     runner: &'a BuildRunner,
+    since: Option<&'a InputHistory>,
 }
 
 /// The findings in a set of files.
@@ -172,10 +177,10 @@ struct FileCheckResults {
     is_empty: bool,
 }
 
-/// Runs every rule over files.
+/// Runs every rule over files. They are those of an earlier `revision`, or else those of the checkout.
 fn run_rules(
     collected: CollectedFiles,
-    former: Option<FormerFiles>,
+    revision: Option<&str>,
     check: FileCheck<'_>,
     progress: ProgressLine,
     output: &mut Console,
@@ -185,13 +190,35 @@ fn run_rules(
         flags,
         rego,
         runner,
+        since,
     } = check;
     let mut file_set = FileSet::read(collected.texts).deployed_by(collected.pipelines.into_values().collect());
     let marked = check_byte_order_marks(&file_set, &collected.with_bom);
     let (templates, mut found) = split_templates(&file_set.sources, std::mem::take(&mut file_set.problems));
     // The rules need to know which files are read only in part.
     file_set.problems.clone_from(&found);
-    let mut builds = build_all(args, &file_set, collected.charts.keys(), former, runner, progress)?;
+    let history = since.zip(revision);
+    let read_former = || {
+        history
+            .map(|(since, revision)| since.former_files(revision))
+            .transpose()
+    };
+    let mut builds = if args.build {
+        build_all(
+            args,
+            &file_set,
+            collected.charts.keys(),
+            read_former()?,
+            runner,
+            progress,
+        )?
+    } else if has_edits(&file_set) {
+        // An unchanged overlay has the same findings in both revisions.
+        let is_relevant = |name: &str| since.is_none_or(|since| since.old_contents(name).is_some());
+        apply_overlays(args, &file_set, read_former()?.unwrap_or_default(), &is_relevant)
+    } else {
+        BuildResults::default()
+    };
     let has_input = !file_set.files.is_empty() || !file_set.terraform().read.is_empty();
     let is_empty = !has_input && found.is_empty() && builds.is_empty();
     // The file of another program that is not YAML hides no object of the system.
@@ -234,6 +261,7 @@ fn run_rules(
     };
     let mut judged = rules::check_files(&file_set);
     judged.retain(|found| !shows_skipped(found));
+    builds.revise_findings(&mut judged, &file_set);
     let mut run_policies = |files: &FileSet| rego.map_or(Ok(Vec::new()), |rego| rego.check_files(files, output));
     judged.extend(run_policies(&file_set)?);
     builds.replace_findings(&mut judged, &file_set, &args.excluded, run_policies)?;

@@ -117,7 +117,7 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
         count => format!(" and {count} datastores"),
     };
     // `diff --against` does not build, so only the cluster has the objects of a repository to compare with.
-    let against = if args.live || args.build.is_enabled {
+    let against = if args.live || imported.is_built {
         "--live".to_owned()
     } else {
         format!("--against {}", imported.paths.join(" "))

@@ -51,9 +51,8 @@ pub(super) fn import_sources(selection: &SourceSelection<'_>, output: &mut Conso
         let files = built::read_sources(&mut sources, selection.paths, selection.build, output)?;
         refuse_overwrite(selection.output, files.iter().map(|it| (&*it.name, &*it.text)))?;
     } else {
-        sources
-            .read_all(selection.paths)
-            .map_err(|problem| to_failure(&problem))?;
+        let files = built::inferred::read_sources(&mut sources, selection.paths, output)?;
+        refuse_overwrite(selection.output, files.iter().map(|it| (&*it.name, &*it.text)))?;
     }
     refuse_overwrite(selection.output, sources.texts.iter().map(|it| (&*it.name, &*it.text)))?;
     if let Some((context, options)) = selection.live {

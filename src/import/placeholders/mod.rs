@@ -1,4 +1,4 @@
-//! Marks as unknown whatever the readers derived from a placeholder of `--build`.
+//! Marks as unknown whatever the readers derived from a placeholder of a build.
 //!
 //! The readers take a default for a value that they cannot parse. This step follows them, so none has to know placeholders.
 

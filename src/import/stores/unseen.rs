@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::backups::find_claims;
 use super::managed::unread_backups;
 use crate::blueprint::declared_stores::{DeclaredStore, MemberVolume, ReplicationMode};
 use crate::blueprint::raw::Name;
@@ -17,9 +18,11 @@ use crate::import::origins::{Origin, helm_release};
 use crate::import::releases::UnrenderedRelease;
 use crate::import::unknown_objects::possible_subjects;
 use crate::import::unknown_stores::is_unknown_store;
+use crate::kubernetes::kinds::pod_field;
 use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 
+const CLAIM: &str = "PersistentVolumeClaim";
 const ADD_SOURCE: &str = "add the manifests or the Terraform state that define it";
 const ADD_ROW: &str = "add a row for its kind with `--catalog`";
 const ADD_CHART: &str = "let hagen render its chart with `--build --charts DIR`";
@@ -58,6 +61,35 @@ fn has_output(objects: &NamespaceObjects<'_>, release: &UnrenderedRelease<'_>) -
         .any(|it| matches!(it.text("kind"), "Deployment" | "StatefulSet") || is_operated(it) || is_listed_store(it))
 }
 
+/// The PVCs that no workload in the sources mounts, but that the values of an unrendered chart name.
+fn list_claims_of_unread_charts<'a>(objects: &NamespaceObjects<'a>) -> Vec<&'a str> {
+    let mut unmounted = BTreeSet::from_iter(objects.of_kind(CLAIM).map(|(name, _)| name));
+    for object in objects.all.values() {
+        for volume in object.at(&pod_field(object.text("kind"), "volumes")).items() {
+            unmounted.remove(volume.text("persistentVolumeClaim.claimName"));
+        }
+    }
+    if unmounted.is_empty() {
+        return Vec::new();
+    }
+
+    let mut named = BTreeSet::new();
+    let deployers = ["HelmRelease", "Application", "HelmChart"].map(|kind| objects.cluster.of_kind(kind));
+    // The release of a datastore stands for its volumes, and a dump has the workloads of its releases.
+    for deployer in deployers.into_iter().flatten() {
+        if is_unknown_store(deployer) || deployer.at("metadata.uid").is_set() {
+            continue;
+        }
+        for release in UnrenderedRelease::read_all(deployer) {
+            let namespace = release.target.unwrap_or(deployer.text("metadata.namespace"));
+            if namespace.is_empty() || namespace == objects.namespace {
+                named.extend(find_claims(&release.values));
+            }
+        }
+    }
+    unmounted.into_iter().filter(|name| named.contains(*name)).collect()
+}
+
 /// Adds the unknown objects that keep data, and the unread owners of pods with claims.
 pub(in crate::import) fn import_unknown_kinds(
     objects: &NamespaceObjects<'_>,
@@ -77,7 +109,7 @@ pub(in crate::import) fn import_unknown_kinds(
             // An object that names an existing claim works on the data of something else.
             possible_subjects(object)
                 .iter()
-                .any(|name| objects.find("PersistentVolumeClaim", name).is_set())
+                .any(|name| objects.find(CLAIM, name).is_set())
         } else {
             releases.iter().any(|release| has_output(objects, release))
         };
@@ -86,6 +118,8 @@ pub(in crate::import) fn import_unknown_kinds(
             found.push((object.text("kind"), object.text("metadata.name"), remedy));
         }
     }
+    let claims = list_claims_of_unread_charts(objects);
+    found.extend(claims.into_iter().map(|name| (CLAIM, name, ADD_CHART)));
     for orphan in &controllers.orphans {
         if !draft.stores.iter().any(|store| store.has_labels_of(orphan.object)) {
             draft.unread.insert(orphan.reason.clone());

@@ -1,110 +1,74 @@
-//! Reads the sources of a run without `--build`, and leaves out the files that are not deployed as they are written.
+//! Reads the files and directories among the sources, and leaves out those that are not deployed as they are written.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use super::survey::{FileUse, SourceSurvey};
 use super::unread::UnreadPart;
 use super::{RunningSources, SourceObject, read_bytes};
 use crate::document::{Source, text};
 use crate::state::{SourceError, dump, kustomize, recognise, split_prefix};
 
-const MAX_NAMED_ENTRIES: usize = 3;
-
-/// What the reading of each source needs to know about all of them.
-struct SourceContext {
-    survey: SourceSurvey,
-    /// Empty if the sources have no deployer.
-    entries: Vec<PathBuf>,
+/// The reason why a file or a directory is not read as it is written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum FileUse {
+    /// The output of a build has its objects.
+    Built,
+    /// It belongs to an entry that was left out, and that has its own gap.
+    LeftOut,
+    /// It lies in the directory of a Kustomization that does not list it.
+    Unlisted,
+    /// The Kustomizations and deployers pass it over, but somebody may apply it separately.
+    Unreached,
 }
 
-impl SourceContext {
-    /// Such as "`a` or `b`". `None` if no path lies in the sources.
-    fn name_some<'a>(&self, paths: impl IntoIterator<Item = &'a PathBuf>) -> Option<String> {
-        let names = paths.into_iter().filter_map(|path| self.survey.name(path));
-        let names = Vec::from_iter(names.take(MAX_NAMED_ENTRIES).map(|name| format!("`{name}`")));
-        (!names.is_empty()).then(|| names.join(" or "))
-    }
+/// By absolute paths without links.
+pub(crate) type FileUses = BTreeMap<PathBuf, FileUse>;
 
-    /// Names the entries, or the overlays if there is no deployer.
-    fn advise_build(&self, overlays: Option<String>) -> String {
-        let examples = self.name_some(&self.entries).or(overlays);
-        let examples = examples.map(|names| format!(", such as {names}")).unwrap_or_default();
-        format!("add `--build`, and name only your cluster's entry{examples}")
+fn find_use(uses: &FileUses, path: &Path) -> Option<FileUse> {
+    if uses.is_empty() {
+        return None;
     }
+    uses.get(&path.canonicalize().ok()?).copied()
+}
 
-    /// Whether a path is a named Kustomization, whose output is read.
-    fn is_built(&self, path: &Path) -> bool {
-        let is_changed = matches!(self.survey.classify(path), FileUse::Changed(_));
-        self.survey.is_source(path) && !is_changed && kustomize::changes_files(path)
-    }
-
-    /// Whether the output of a named Kustomization has the objects of a path that was found in a directory.
-    fn is_in_output(&self, path: &Path) -> bool {
-        match self.survey.classify(path) {
-            FileUse::Changed(changers) => changers.iter().any(|changer| self.is_built(changer)),
-            FileUse::AsWritten | FileUse::Unlisted | FileUse::Unreached => false,
-        }
-    }
-
-    fn check_deployed(&self, path: &Path) -> Result<(), SourceError> {
-        let separately = "name it as a source if you apply it separately";
-        let (why, hint) = match self.survey.classify(path) {
-            FileUse::AsWritten => return Ok(()),
-            FileUse::Unlisted => ("its Kustomization does not list it".to_owned(), separately.to_owned()),
-            FileUse::Unreached => (
-                "the Kustomizations and deployers leave it out".to_owned(),
-                separately.to_owned(),
-            ),
-            FileUse::Changed(changers) => {
-                let first = self.name_some(changers.first());
-                let why = format!("{} may change its objects", first.as_deref().unwrap_or("an overlay"));
-                (why, self.advise_build(self.name_some(changers)))
-            }
-        };
-        Err(SourceError::new(&path.display().to_string(), why, hint))
-    }
+fn is_unlisted(part: &UnreadPart, uses: &FileUses) -> bool {
+    let file = part.position.as_ref().map(|(file, _)| Path::new(file));
+    file.is_some_and(|file| find_use(uses, file) == Some(FileUse::Unlisted))
 }
 
 impl RunningSources {
-    /// Takes all sources at once, because an overlay in one of them may change a base in another.
-    pub(crate) fn read_all(&mut self, sources: &[String]) -> Result<(), SourceError> {
-        let paths = sources.iter().map(|source| Path::new(split_prefix(source).1));
-        let survey = SourceSurvey::new(paths.clone());
-        let entries = survey.find_entries();
-        let context = SourceContext { survey, entries };
-
-        // This gap comes first, because the refusal of sources without a workload shows only the first.
-        if let Some(entry) = context.entries.first().and_then(|entry| context.survey.name(entry)) {
-            let why = "it deploys further objects through Flux or Argo CD";
-            self.gaps
-                .push(SourceError::new(&entry, why, context.advise_build(None)));
-        }
-
-        for (source, path) in sources.iter().zip(paths) {
-            match context.check_deployed(path) {
-                Ok(()) => self.read_source(source, &context)?,
-                Err(gap) => self.leave_out(path, gap, &context),
+    pub(crate) fn read_all(&mut self, sources: &[String], uses: &FileUses) -> Result<(), SourceError> {
+        for source in sources {
+            let path = Path::new(split_prefix(source).1);
+            if find_use(uses, path) != Some(FileUse::Built) {
+                self.read_source(source, uses)?;
             }
         }
         Ok(())
     }
 
-    /// What was not read may be a backup, unless it is known not to be deployed.
-    fn leave_out(&mut self, path: &Path, gap: SourceError, context: &SourceContext) {
-        self.gaps.push(gap);
-        let is_changed = matches!(context.survey.classify(path), FileUse::Changed(_));
-        self.lacks_base |= is_changed && !context.survey.needs_build(path);
+    pub(crate) fn is_in_skipped_directory(&self, path: &Path) -> bool {
+        self.skipped_directories.iter().any(|skipped| path.starts_with(skipped))
+    }
 
-        for part in UnreadPart::from_files(path) {
-            let file = part.position.as_ref().map_or(path, |(file, _)| Path::new(file));
-            if !matches!(context.survey.classify(file), FileUse::Unlisted) {
-                self.unread_parts.push(part);
+    /// What was not read may be a backup, unless it is known not to be deployed.
+    fn leave_out(&mut self, path: &Path, file_use: FileUse) {
+        let name = path.display().to_string();
+        let describe = |why: &str| SourceError::new(&name, why, "name it as a source if you apply it separately");
+        match file_use {
+            FileUse::Built => {}
+            FileUse::LeftOut => self.unread_parts.extend(UnreadPart::from_files(path)),
+            FileUse::Unlisted => self.gaps.push(describe("its Kustomization does not list it")),
+            FileUse::Unreached => {
+                self.gaps
+                    .push(describe("the Kustomizations and deployers leave it out"));
+                self.unread_parts.extend(UnreadPart::from_files(path));
             }
         }
     }
 
     /// Reads a file, a directory, or standard input for `-`.
-    fn read_source(&mut self, source: &str, context: &SourceContext) -> Result<(), SourceError> {
+    fn read_source(&mut self, source: &str, uses: &FileUses) -> Result<(), SourceError> {
         let path = Path::new(split_prefix(source).1);
         let name = if source == "-" { "standard input" } else { source };
         let bytes = if !path.is_dir() {
@@ -113,7 +77,7 @@ impl RunningSources {
             self.generated.push(self.texts.len());
             kustomize::build_kustomization(name, path)?
         } else {
-            return self.read_directory(path, self.prefers_top_level, context);
+            return self.read_directory(path, self.prefers_top_level, uses);
         };
         self.paths.push(source.to_owned());
         self.add_bytes(name, bytes)
@@ -123,16 +87,12 @@ impl RunningSources {
         &mut self,
         directory: &Path,
         prefers_top_level: bool,
-        context: &SourceContext,
+        uses: &FileUses,
     ) -> Result<(), SourceError> {
         let name = directory.display().to_string();
         if directory.join("Chart.yaml").is_file() {
             let hint = format!("name it with `--build`, or pipe `helm template RELEASE {name}` into the source `-`");
             return Err(SourceError::new(&name, "it is a Helm chart", hint));
-        }
-        if context.survey.needs_build(directory) {
-            let hint = context.advise_build(Some(format!("`{name}`")));
-            return Err(SourceError::new(&name, "it is a Kustomization", hint));
         }
 
         let entries = std::fs::read_dir(directory).and_then(Iterator::collect::<Result<Vec<_>, _>>);
@@ -145,15 +105,11 @@ impl RunningSources {
             let path = entry.path();
             let file_name = entry.file_name().to_string_lossy().into_owned();
             let is_data = recognise::is_data(&file_name) || file_name.ends_with(".tfstate");
-            let is_ignored =
-                file_name.starts_with('.') || file_name.starts_with("kustomization.") || !is_data && !path.is_dir();
-            // A Kustomization may list a file of any name.
-            if is_ignored && !context.survey.is_reached(&path) || context.is_built(&path) || context.is_in_output(&path)
-            {
+            if file_name.starts_with('.') || file_name.starts_with("kustomization.") || !is_data && !path.is_dir() {
                 continue;
             }
-            if let Err(gap) = context.check_deployed(&path) {
-                self.leave_out(&path, gap, context);
+            if let Some(file_use) = find_use(uses, &path) {
+                self.leave_out(&path, file_use);
                 continue;
             }
 
@@ -162,9 +118,10 @@ impl RunningSources {
                 Ok(kind) if kind.is_dir() => {
                     let has_workload = || self.objects[first_object..].iter().any(SourceObject::has_pod_template);
                     if *is_complete.get_or_insert_with(|| prefers_top_level && has_workload()) {
+                        self.skipped_directories.extend(path.canonicalize());
                         Err(SourceError::new(&name, "it is a subdirectory", "name it as a source"))
                     } else {
-                        self.read_directory(&path, false, context)
+                        self.read_directory(&path, false, uses)
                     }
                 }
                 Ok(kind) if kind.is_file() => self.read_found_file(&name, &path),
@@ -176,7 +133,9 @@ impl RunningSources {
                 )),
             };
             if let Err(gap) = read {
-                self.leave_out(&path, gap, context);
+                self.gaps.push(gap);
+                let parts = UnreadPart::from_files(&path).into_iter();
+                self.unread_parts.extend(parts.filter(|part| !is_unlisted(part, uses)));
             }
         }
         if self.texts[known..]

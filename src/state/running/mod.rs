@@ -2,17 +2,16 @@
 
 pub(crate) mod built;
 mod directory;
-mod references;
-mod survey;
 pub(crate) mod unread;
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use serde_json::{Value, json};
 
+pub(crate) use self::directory::{FileUse, FileUses};
 use super::dump::SUPPORTED_SOURCES;
 pub(crate) use super::dump::SourceObject;
 use super::{Deployed, MAX_FILE_BYTES, SourceError, State, dump, recognise};
@@ -52,10 +51,12 @@ pub(crate) struct RunningSources {
     pub skipped: Vec<SourceError>,
     /// The named files, and each directory that held objects. `diff` does not read subdirectories.
     pub paths: Vec<String>,
-    /// Whether plain manifests were left out because an overlay or a deployer may change them.
+    /// The subdirectories that `prefers_top_level` has left out, without links.
+    pub skipped_directories: Vec<PathBuf>,
+    /// Whether a run without `--build` has left out manifests, or changes to them.
     pub lacks_base: bool,
     pub total_bytes: u64,
-    /// The texts that `--build` printed, by their indices.
+    /// The texts of the outputs of builds, by their indices.
     pub built: BTreeMap<u32, Arc<built::BuiltText>>,
     pub build: built::BuildNotes,
     /// What is known about the contents of the gaps.

@@ -1,4 +1,4 @@
-//! Without `--build`, only the files that are deployed as they are written count.
+//! Without `--build`, only the objects that are deployed count, as their Kustomizations and deployers change them.
 
 use serde_json::{Value, json};
 
@@ -24,8 +24,9 @@ pub(super) fn dump_job(namespace: &str) -> String {
     format!("---\n{job}\n")
 }
 
-fn flux(spec: &str) -> String {
-    format!("apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: {{name: a}}\nspec: {spec}\n")
+fn flux(fields: &str) -> String {
+    let head = "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: {name: a}";
+    format!("{head}\nspec: {{sourceRef: {{kind: GitRepository, name: flux-system}}, {fields}}}\n")
 }
 
 fn argo(kind: &str, spec: &str) -> String {
@@ -86,70 +87,134 @@ fn a_failed_run_names_the_unlisted_file() {
 }
 
 #[test]
-fn a_backup_that_needs_a_build_is_unknown() {
-    for kustomization in [
-        "{kind: Component, resources: [dump.yaml]}",
-        "resources: [dump.yaml, 'https://example.invalid/more']",
-        "{resources: [dump.yaml], namespace: other}",
-        "not a mapping",
+fn a_backup_counts_as_its_kustomization_makes_it() {
+    for (kustomization, expected) in [
+        ("{kind: Component, resources: [dump.yaml]}", "unknown"),
+        ("not a mapping", "unknown"),
+        ("resources: [dump.yaml, 'https://example.invalid/more']", "≤"),
+        ("resources: ['https://example.invalid/db-backup']", "unknown"),
+        ("{resources: [dump.yaml], namespace: other}", "none"),
+        ("{resources: [dump.yaml], commonAnnotations: {team: shop}}", "≤"),
     ] {
         let shell = with_job_in("k8s/jobs/dump.yaml");
         shell.write("k8s/jobs/kustomization.yaml", kustomization);
-        assert_backup(&shell, "k8s", "unknown");
+        assert_backup(&shell, "k8s", expected);
     }
 }
 
 #[test]
 fn a_base_does_not_stand_in_for_what_changes_it() {
-    let set = "{generators: [{git: {directories: [{path: 'k8s/*'}]}}], \
-               template: {spec: {source: {path: '{{path}}', kustomize: {namePrefix: a}}}}}";
+    let patches = "patches: [{target: {kind: CronJob}, patch: '{$patch: delete}'}]";
+    let source = format!("repoURL: 'https://example.invalid/a', kustomize: {{{patches}}}");
+    let set = format!(
+        "{{generators: [{{git: {{repoURL: 'https://example.invalid/a', directories: [{{path: 'k8s/*'}}]}}}}], \
+         template: {{metadata: {{name: b}}, spec: {{source: {{path: '{{{{path}}}}', {source}}}}}}}}}"
+    );
     for (file, text) in [
-        (
-            "kustomization",
-            "{resources: [../k8s/db], patches: [{path: a.yaml}]}".to_owned(),
-        ),
-        ("flux", flux("{path: ./k8s/db, patches: [{target: {kind: CronJob}}]}")),
+        ("kustomization", format!("{{resources: [../k8s/db], {patches}}}")),
+        ("flux", flux(&format!("path: ./k8s/db, {patches}"))),
         (
             "argo",
-            argo("Application", "{sources: [{path: k8s/db, kustomize: {namePrefix: a}}]}"),
+            argo("Application", &format!("{{sources: [{{path: k8s/db, {source}}}]}}")),
         ),
-        ("set", argo("ApplicationSet", set)),
+        ("set", argo("ApplicationSet", &set)),
     ] {
         let shell = with_job_in("k8s/db/dump.yaml");
         shell.write("k8s/db/kustomization.yaml", "resources: [db.yaml, dump.yaml]");
         shell.write(&format!("prod/{file}.yaml"), &text);
-        shell
-            .run("assess --from .")
-            .exits(2)
-            .prints("add `--build`")
-            .prints("such as `./prod`");
+        assert_backup(&shell, ".", "none");
         assert_backup(&shell, "k8s/db", "≤");
-
-        shell.write("web.yaml", &caller("shop", "web", "MODE", "a"));
-        shell
-            .run("assess --from . --rto 1d --accept-conditions")
-            .exits(1)
-            .prints("could not read everything")
-            .prints("may change its objects")
-            .lacks("PostgreSQL");
     }
+}
+
+#[test]
+fn a_part_that_only_a_build_applies_fails_a_run_with_objectives() {
+    let shell = Shell::new();
+    shell.write("k8s/base/web.yaml", &caller("shop", "web", "MODE", "a"));
+    shell.write("k8s/base/kustomization.yaml", "{resources: [web.yaml], namePrefix: a-}");
+    let command = "assess --from k8s --rto 1d --accept-conditions";
+    shell.run(command).exits(0);
+
+    shell.edit(
+        "k8s/base/kustomization.yaml",
+        "namePrefix: a-",
+        "transformers: [more.yaml]",
+    );
+    shell
+        .run(command)
+        .exits(1)
+        .prints("could not read everything")
+        .prints("`transformers`")
+        .prints("such as `k8s/base`");
+}
+
+#[test]
+fn a_chart_below_a_deployer_fails_a_run_with_objectives() {
+    let shell = Shell::new();
+    shell.write("k8s/shop/web.yaml", &caller("shop", "web", "MODE", "a"));
+    shell.write("prod/shop.yaml", &flux("path: ./k8s/shop"));
+    let command = "assess --from prod --rto 1d --accept-conditions";
+    shell.run(command).exits(0);
+
+    shell.write("k8s/shop/wiki.yaml", &argo("Application", "{source: {chart: wiki}}"));
+    shell.run(command).exits(1).prints("such as `prod`");
+}
+
+#[test]
+fn only_one_of_several_environments_is_assessed() {
+    let shell = with_job_in("k8s/prod/dump.yaml");
+    shell.write("k8s/db/kustomization.yaml", "resources: [db.yaml]");
+    shell.write("k8s/dev/kustomization.yaml", "{resources: [../db], namePrefix: ''}");
+    shell.write(
+        "k8s/prod/kustomization.yaml",
+        "{resources: [../db, dump.yaml], commonAnnotations: {stage: prod}}",
+    );
+    assert_backup(&shell, "k8s", "≤");
+    shell
+        .run("assess --from k8s --rto 1d --accept-conditions")
+        .exits(1)
+        .prints("k8s/dev: it defines objects that `k8s/prod` defines too");
 }
 
 #[test]
 fn a_deployer_decides_about_its_path() {
     let shell = with_job_in("k8s/jobs/dump.yaml");
-    shell.write("prod/jobs.yaml", &flux("{path: ./k8s/jobs}"));
+    shell.write("prod/jobs.yaml", &flux("path: ./k8s/jobs"));
     assert_backup(&shell, "k8s prod", "≤");
-    shell.run("assess --from prod").exits(2).prints("such as `prod`");
+    assert_backup(&shell, "k8s/db prod", "≤");
 
-    shell.write(
-        "root.yaml",
-        &flux("{path: ./prod, patches: [{target: {kind: Kustomization}}]}"),
-    );
-    assert_backup(&shell, "k8s root.yaml prod", "unknown");
+    shell.write("prod/jobs.yaml", &flux("path: ./k8s/jobs, targetNamespace: other"));
+    assert_backup(&shell, "k8s prod", "none");
 
     shell.write("prod/kustomization.yaml", "resources: []");
     assert_backup(&shell, "k8s prod", "unknown");
+}
+
+#[test]
+fn no_namespace_is_guessed_that_a_deployer_states() {
+    let without_namespace = |text: String| text.replace(r#","namespace":"shop""#, "");
+    let shell = Shell::new();
+    shell.write("k8s/db/db.yaml", &without_namespace(database("shop")));
+    shell.write("k8s/jobs/dump.yaml", &dump_job("wiki"));
+    shell.write("k8s/jobs/web.yaml", &caller("wiki", "web", "MODE", "a"));
+    for (namespace, expected) in [("wiki", "≤"), ("shop", "none")] {
+        let source = "source: {repoURL: 'https://example.invalid/a', path: k8s/db}";
+        let spec = format!("{{{source}, destination: {{namespace: {namespace}}}}}");
+        shell.write("k8s/application.yaml", &argo("Application", &spec));
+        assert_backup(&shell, "k8s", expected);
+    }
+}
+
+#[test]
+fn a_claim_that_only_an_unread_chart_mounts_is_unknown() {
+    let shell = Shell::new();
+    let claim = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: photos, namespace: shop}}";
+    shell.write("k8s/claim.yaml", claim);
+    shell.write("k8s/web.yaml", &caller("shop", "web", "MODE", "a"));
+    let source = "source: {chart: gallery, helm: {valuesObject: {persistence: {existingClaim: photos}}}}";
+    let spec = format!("{{{source}, destination: {{namespace: shop}}}}");
+    shell.write("k8s/gallery.yaml", &argo("Application", &spec));
+    assert_backup(&shell, "k8s", "unknown");
 }
 
 #[test]

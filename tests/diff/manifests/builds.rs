@@ -1,8 +1,6 @@
 //! `diff --files --build`. Argo CD's plain directories need no program, and scripts stand in for Kustomize and Helm.
 
-use std::os::unix::fs::PermissionsExt;
-
-use super::{committed, remove};
+use super::{committed, remove, run_with_program};
 use crate::support::{RunResult, Shell};
 
 const PROD: &str = "--entry k8s/prod";
@@ -68,11 +66,6 @@ fn overlays() -> Shell {
 }
 
 fn diff(shell: &Shell, flags: &[&str]) -> RunResult {
-    let programs = Shell::new();
-    for name in ["kustomize", "helm"] {
-        programs.write(name, PROGRAM);
-        std::fs::set_permissions(programs.path().join(name), PermissionsExt::from_mode(0o755)).unwrap();
-    }
     let limit = if flags.contains(&NO_EFFECT) {
         ""
     } else {
@@ -82,8 +75,7 @@ fn diff(shell: &Shell, flags: &[&str]) -> RunResult {
         "diff --files k8s --against git:main --build {limit} {}",
         flags.join(" ")
     );
-    let path = format!("{}:{}", programs.path().display(), std::env::var("PATH").unwrap());
-    RunResult::new(&line, shell.command(&line).env("PATH", path).output().unwrap())
+    run_with_program(shell, PROGRAM, &line)
 }
 
 #[test]
@@ -330,4 +322,39 @@ fn a_dangerous_setting_of_a_deployer_stops_without_an_entry_too() {
     let shell = cluster(&[]);
     shell.edit("k8s/prod/web.yaml", "namespace: shop", "namespace: store");
     diff(&shell, &[]).exits(1).prints("the PVC `uploads` is deleted");
+}
+
+#[test]
+fn a_missing_dependency_does_not_hide_the_templates_of_its_chart() {
+    let dependency = "dependencies: [{name: login, version: 1.0.0, repository: 'https://charts.example.invalid'}]\n";
+    let shell = cluster(&[
+        ("k8s/prod/files.yaml", &application("files", &directory("files"))),
+        ("k8s/apps/files/Chart.yaml", &format!("{CHART}{dependency}")),
+        (
+            "k8s/apps/files/templates/service.yaml",
+            &SERVICE.replace("web", "files"),
+        ),
+        (
+            "k8s/apps/files/templates/claim.yaml",
+            &CLAIM.replace("uploads", "archive"),
+        ),
+    ]);
+    remove(&shell, "k8s/apps/files/templates/claim.yaml");
+    for flags in [PROD, ""] {
+        diff(&shell, &[flags]).exits(1).prints("the PVC `archive` is deleted");
+    }
+}
+
+#[test]
+fn the_root_above_an_entry_repeats_no_difference() {
+    let root = application("root", &directory("web").replace("apps/web", "prod"));
+    let shell = cluster(&[("k8s/root.yaml", &root)]);
+    remove(&shell, "k8s/apps/web/claim.yaml");
+    let result = diff(&shell, &[PROD]).exits(1);
+    assert_eq!(
+        result.out.matches("- PersistentVolumeClaim shop/uploads").count(),
+        1,
+        "{}",
+        result.out
+    );
 }

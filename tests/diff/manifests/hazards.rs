@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{committed, gate, remove, report};
+use super::{committed, gate, gate_with_builds, remove, report};
 
 const PASSING_RISKS: [&str; 4] = ["none", "metadata", "reload", "rolling-restart"];
 
@@ -52,7 +52,10 @@ fn find_fault(objects: &Value, case: &Value) -> Option<String> {
     if json["risk"] != case["risk"] || mentions_rendering || !has_words {
         return Some(fault);
     }
-    result.exits(i32::from(!PASSING_RISKS.contains(&case["risk"].as_str().unwrap())));
+    let status = i32::from(!PASSING_RISKS.contains(&case["risk"].as_str().unwrap()));
+    for result in gate_with_builds(&shell, "k8s").into_iter().chain([result]) {
+        result.exits(status);
+    }
 
     let expected = case["at"].as_str()?;
     let mut differences = json["differences"].as_array().unwrap().iter();

@@ -282,3 +282,61 @@ fn cycles_and_doubling_bases_end_with_an_error() {
     }
     gate(&shell, "").exits(2).prints("is included more than");
 }
+
+#[test]
+fn an_overlay_on_which_kustomize_fails_is_not_compared() {
+    let shell = overlays();
+    let patch = |operation: &str| format!("patches: [{{target: {{name: db}}, patch: '[{operation}]'}}]");
+    for (field, cause) in [
+        (
+            patch("{op: add, path: /spec/template/spec/tolerations/-, value: {}}"),
+            "does not fit",
+        ),
+        (
+            patch("{op: add, path: /spec/template/spec/nodeSelector/pool, value: a}"),
+            "does not fit",
+        ),
+        (patch("{op: test, path: /metadata/name, value: other}"), "does not fit"),
+        (patch("{op: remove, path: /spec/paused}"), "does not fit"),
+        ("replicas: [{name: bd, count: 1}]".to_owned(), "names no workload"),
+        (
+            "image: [{name: postgres, newTag: '17'}]".to_owned(),
+            "does not know a field",
+        ),
+        ("bases: [../base]".to_owned(), "includes an object twice"),
+    ] {
+        shell.write(PROD, &format!("{OVERLAY}{field}\n"));
+        gate(&shell, "--require-coverage")
+            .exits(1)
+            .prints(cause)
+            .lacks("tolerations");
+    }
+
+    for operation in [
+        "{op: add, path: /metadata/annotations/team, value: a}",
+        "{op: replace, path: /spec/minReadySeconds, value: 5}",
+        "{op: test, path: /metadata/name, value: db}",
+    ] {
+        shell.write(PROD, &format!("{OVERLAY}{}\n", patch(operation)));
+        gate(&shell, "--require-coverage").exits(0);
+    }
+}
+
+#[test]
+fn a_generated_config_map_supplies_variables() {
+    let sources = "  postBuild: {substituteFrom: [{kind: ConfigMap, name: settings}]}\n";
+    let generator = "namespace: flux-system\nresources: [sync.yaml]\n\
+        configMapGenerator: [{name: settings, envs: [settings.env], options: {disableNameSuffixHash: true}}]\n";
+    let shell = committed(&[
+        ("k8s/cluster/kustomization.yaml", generator),
+        ("k8s/cluster/sync.yaml", &format!("{FLUX}{sources}")),
+        ("k8s/cluster/settings.env", "# The class of all volumes.\nCLASS=fast\n"),
+        ("k8s/shop/app/pvc.yaml", &PVC.replace("fast", "${CLASS}")),
+    ]);
+    shell.edit("k8s/cluster/settings.env", "fast", "slow");
+    gate(&shell, "")
+        .exits(1)
+        .prints("PersistentVolumeClaim shop/data")
+        .prints("k8s/cluster/settings.env:2")
+        .lacks("not compared");
+}

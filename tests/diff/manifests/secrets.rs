@@ -75,3 +75,27 @@ fn a_new_variable_shows_only_on_request() {
     gate(&shell, "").prints("COLOUR").lacks("turquoise");
     gate(&shell, "--show-variables").prints("turquoise");
 }
+
+#[test]
+fn a_long_secret_that_repeats_itself_is_masked() {
+    let shell = committed(&[("k8s/README.md", "Settings\n")]);
+    let value = "${x:=".repeat(20_000);
+    let secret = format!("apiVersion: v1\nkind: Secret\nmetadata: {{name: a}}\nstringData: {{a: '{value}'}}\n");
+    shell.write("k8s/secret.yaml", &secret);
+    gate(&shell, "--format json").exits(0).prints("Secret a").lacks("${x:=");
+}
+
+#[test]
+fn a_generator_cannot_quote_a_file_that_git_ignores() {
+    let shell = committed(&[
+        (".gitignore", "local.txt\n"),
+        ("k8s/kustomization.yaml", "resources: []\n"),
+    ]);
+    shell.write("local.txt", "carpe noctem\n");
+    let generator = "configMapGenerator: [{name: notes, files: [../local.txt]}]\n";
+    shell.write("k8s/kustomization.yaml", generator);
+    gate(&shell, "--format json")
+        .prints("ConfigMap notes")
+        .prints("not in this repository")
+        .lacks("noctem");
+}

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use crate::build::unapplied::UnappliedReason;
 use crate::build::{BuildGap, ExpandedEntry};
 use crate::cli::output::Console;
 use crate::diagnostics::gap::GapReason;
@@ -46,9 +47,9 @@ fn describe_files(gap: &BuildGap, files: &[Source]) -> Vec<UnreadPart> {
 }
 
 /// A remote base, a generator or a chart that was left out of a build. Only its own text describes it.
-fn describe_dropped(gap: &BuildGap, files: &[Source]) -> Option<UnreadPart> {
-    let file = files.get(gap.span.file as usize)?;
-    let written = file.text.get(gap.span.start as usize..gap.span.end as usize)?;
+pub(super) fn describe_dropped(span: Span, files: &[Source]) -> Option<UnreadPart> {
+    let file = files.get(span.file as usize)?;
+    let written = file.text.get(span.start as usize..span.end as usize)?;
     Some(UnreadPart {
         kind: "file".to_owned(),
         name: Path::new(&file.name).file_name()?.display().to_string(),
@@ -72,7 +73,7 @@ fn describe_contents(gap: &BuildGap, files: &[Source]) -> Vec<UnreadPart> {
         // Unread values may switch on a chart's backups, whereas a variable adds no object.
         parts.extend(whole.filter(|part| part.kind == "HelmRelease"));
     } else if gap.reason != GapReason::Cluster {
-        parts.extend(describe_dropped(gap, files));
+        parts.extend(describe_dropped(gap.span, files));
     }
 
     for part in &mut parts {
@@ -90,8 +91,29 @@ fn describe_contents(gap: &BuildGap, files: &[Source]) -> Vec<UnreadPart> {
     parts
 }
 
+/// A directory often contains the files of other programs too, so only a file that looks like a manifest is a gap.
+fn list_unreadable_manifests(expanded: &ExpandedEntry, files: &[Source]) -> Vec<BuildGap> {
+    let mut gaps = Vec::new();
+    for output in &expanded.outputs {
+        for part in &output.notes.unapplied {
+            let text = &files[part.span.file as usize].text;
+            let may_be_manifest = text.is_empty() || text.contains("apiVersion") && text.contains("kind");
+            if part.reason == UnappliedReason::Missing || part.reason == UnappliedReason::Unreadable && may_be_manifest
+            {
+                let reason = part.reason;
+                gaps.push(BuildGap {
+                    build: Some(output.name()),
+                    used: [part.span.file].into(),
+                    ..BuildGap::new(GapReason::Failure, part.span, reason.cause(), reason.next_step(true))
+                });
+            }
+        }
+    }
+    gaps
+}
+
 pub(super) fn add_gaps(sources: &mut RunningSources, expanded: &ExpandedEntry, files: &[Source]) {
-    for gap in &expanded.gaps {
+    for gap in expanded.gaps.iter().chain(&list_unreadable_manifests(expanded, files)) {
         let (file, line) = locate(files, gap.span);
         sources.build.gaps.push(UnbuiltPart {
             reason: gap.reason,

@@ -1,10 +1,16 @@
-//! Reads the sources of `assess`, `graph` and `import` with `--build`.
+//! Reads the repositories among the sources of `assess`, `graph` and `import`.
+//!
+//! With `--build`, the sources are one `entry`. Without that flag, the entries are `inferred`.
 
+mod choice;
+mod conditions;
 mod entry;
 mod gaps;
+pub(super) mod inferred;
+mod omissions;
 mod secret_values;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -12,8 +18,8 @@ use serde_json::Value;
 
 use super::source_error::to_failure;
 use crate::build::{
-    self, BuildEntry, BuildOutput, BuildOwner, BuildRepository, BuildRunner, ChartDirectory, ClusterChoice,
-    DeployedName, FormerFiles,
+    self, BuildEngine, BuildEntry, BuildOutput, BuildOwner, BuildRepository, BuildRunner, ChartDirectory,
+    ClusterChoice, DeployedName, FormerFiles,
 };
 use crate::cli::Failure;
 use crate::cli::args::build::BuildArgs;
@@ -63,7 +69,8 @@ pub(super) fn read_sources(
         clusters: args.cluster.clone().map_or(ClusterChoice::Own, ClusterChoice::Named),
         ..BuildEntry::default()
     };
-    let runner = BuildRunner::new(args.build_timeout);
+    let mut runner = BuildRunner::new(args.build_timeout);
+    runner.engine = BuildEngine::ProgramsOrBuiltIn(BTreeMap::new());
     let mut progress = ProgressLine::new(console);
     let expanded = build::expand_entry(&mut repository, &runner, &entry, &mut |step| {
         progress.show(step.finished, step.known)
@@ -96,6 +103,7 @@ fn add_output(
     files: &Arc<[Source]>,
 ) {
     let cluster = output.cluster.clone();
+    let has_unknown_condition = output.has_unknown_condition;
     let is_installed = |object: &Value| {
         let owner = || BuildOwner::InCluster(cluster.clone(), DeployedName::of(object));
         DeployerType::of(object).is_some() && installed.contains(&owner())
@@ -110,6 +118,9 @@ fn add_output(
     match sources.add_built(text, origin) {
         Ok(mut objects) => {
             objects.retain(|object| !is_installed(&object.value));
+            if has_unknown_condition {
+                objects.iter_mut().for_each(conditions::doubt_counts);
+            }
             sources.objects.extend(objects);
         }
         Err(problem) => sources.gaps.push(problem),

@@ -152,11 +152,9 @@ fn merge_layers(name: &str, release: &str, owner: &LocatedValue, layers: Vec<Loc
 
 /// A ConfigMap from which a HelmRelease may take values.
 struct ValuesConfigMap {
-    /// The object, or the item of a `configMapGenerator`.
     written: LocatedValue,
     /// Empty if it is not known.
     namespace: String,
-    generator_directory: Option<PathBuf>,
 }
 
 /// Reads the values of charts on one side of a change.
@@ -190,21 +188,6 @@ impl<'a> ChartReader<'a> {
             self.config_maps.entry(name).or_default().push(ValuesConfigMap {
                 written: LocatedValue::from_object(object),
                 namespace: object.value.text("metadata.namespace").to_owned(),
-                generator_directory: None,
-            });
-        }
-    }
-
-    pub(super) fn add_generators(&mut self, kustomization_file: &Path) {
-        let Some(kustomization) = self.read(kustomization_file) else {
-            return;
-        };
-        for written in kustomization.field("configMapGenerator").items() {
-            let name = written.value.text("name").to_owned();
-            self.config_maps.entry(name).or_default().push(ValuesConfigMap {
-                written,
-                namespace: String::new(),
-                generator_directory: kustomization_file.parent().map(Path::to_owned),
             });
         }
     }
@@ -250,15 +233,8 @@ impl<'a> ChartReader<'a> {
             .max_by_key(|map| count_shared_parts(&file, &map.written.file()))?;
 
         let key = reference["valuesKey"].as_str().unwrap_or(DEFAULT_VALUES);
-        let Some(directory) = &nearest.generator_directory else {
-            let path = vec![Step::Key("data".to_owned()), Step::Key(key.to_owned())];
-            return Some(nearest.written.follow(path).parse_text());
-        };
-        let files = nearest.written.value["files"].items().iter().filter_map(Value::as_str);
-        let (_, path) = files
-            .map(|file| file.split_once('=').unwrap_or((file, file)))
-            .find(|(name, _)| Path::new(name).ends_with(key))?;
-        self.read(&directory.join(path))
+        let path = vec![Step::Key("data".to_owned()), Step::Key(key.to_owned())];
+        Some(nearest.written.follow(path).parse_text())
     }
 
     fn read_application(&self, application: &LocatedValue) -> Vec<UnrenderedChart> {

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use super::files::ChangedFiles;
 use super::request::SidesBuild;
 use crate::build::listing::is_chart;
 use crate::build::repository::display_name;
 use crate::build::survey::{RepositorySurvey, RepositorySurveyor, SurveyedEntry};
-use crate::build::{BuildEntry, BuildProgress, BuildRepository, BuildRunner, ChartDirectory};
+use crate::build::{BuildEntry, BuildOutput, BuildProgress, BuildRepository, BuildRunner, ChartDirectory};
 use crate::cli::Failure;
 use crate::cli::build::{CheckedRelease, require_manifests};
 use crate::cli::commands::since::real_path;
@@ -32,8 +33,9 @@ pub(super) struct DeployedSide {
     pub roots: Vec<Rc<ManifestRoot>>,
     /// The last values file of each configured chart that has one.
     pub configured_values: BTreeMap<ManifestRoot, PathBuf>,
-    /// The files from which Kustomize or Helm has made objects.
-    pub built: BTreeSet<PathBuf>,
+    /// The files that a build has used although they need not be manifests: templates, values and the data of
+    /// generators.
+    pub data_files: BTreeSet<PathBuf>,
 }
 
 impl DeployedSide {
@@ -45,14 +47,12 @@ impl DeployedSide {
         }
 
         let outputs = survey.entries.iter().flat_map(|entry| &entry.expanded.outputs);
-        let inputs = outputs
-            .filter(|output| output.is_printed())
-            .flat_map(|output| &output.inputs);
+        let data_files = outputs.flat_map(list_data_files);
         let configured = named
             .iter()
             .filter_map(|entry| Some((entry.root(), entry.last_values.clone()?)));
         Self {
-            built: inputs.map(|file| repository.path_of(*file).to_path_buf()).collect(),
+            data_files: data_files.map(|file| repository.path_of(file).to_path_buf()).collect(),
             configured_values: configured.collect(),
             roots,
             repository,
@@ -62,6 +62,15 @@ impl DeployedSide {
 
     pub(super) fn entries(&self) -> impl Iterator<Item = (&Rc<ManifestRoot>, &SurveyedEntry)> {
         self.roots.iter().zip(&self.survey.entries)
+    }
+}
+
+/// A program has accepted all of its inputs. The built-in engine reads only the replaced files as manifests.
+fn list_data_files(output: &BuildOutput) -> BTreeSet<u32> {
+    if output.is_printed() {
+        output.inputs.clone()
+    } else {
+        &output.inputs - &output.replaced
     }
 }
 
@@ -106,6 +115,11 @@ pub(super) fn read_revisions(
 ) -> Result<[Rc<DeployedSide>; 2], Failure> {
     let mut repository = BuildRepository::open(files.top, files.former.clone());
     repository.accepts_gaps = true;
+    // A build needs submodules and downloaded dependencies. Otherwise a pull request must not be able to have a report
+    // quote an ignored file, such as the credentials of the pipeline.
+    if options.is_none() {
+        repository.restrict_to(Arc::clone(&files.known));
+    }
     if let Some(directory) = options.and_then(|options| options.charts) {
         repository.charts = ChartDirectory::open(directory)?;
     }

@@ -1,8 +1,9 @@
 //! The files that a change is about, and the names that reports give them. All paths are absolute and without links.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use super::request::SidesRequest;
 use crate::build::repository::display_name;
@@ -45,7 +46,9 @@ pub(super) struct ChangedFiles<'a> {
     pub top: &'a Path,
     pub former: FormerFiles,
     pub names: Rc<NamedPaths>,
-    /// The files of either side that git knows and `--files` selects.
+    /// The files of either side that git knows.
+    pub known: Arc<HashSet<PathBuf>>,
+    /// Those of them that `--files` selects.
     pub selected: BTreeSet<PathBuf>,
     pub request: &'a SidesRequest<'a>,
 }
@@ -53,17 +56,21 @@ pub(super) struct ChangedFiles<'a> {
 impl<'a> ChangedFiles<'a> {
     pub(super) fn read(request: &'a SidesRequest<'a>) -> Result<Self, Failure> {
         let named = request.paths.iter().map(|path| (real_path(path), path.clone()));
+        let top = request.history.top();
+        let former = request.history.former_files(request.revision)?;
+        let tracked = request.history.tracked_files()?;
+        let all = tracked.iter().map(|name| top.join(name));
+        let all = Vec::from_iter(all.chain(former.keys().cloned()));
+
         let mut files = Self {
-            top: request.history.top(),
-            former: request.history.former_files(request.revision)?,
+            top,
+            former,
             names: Rc::new(NamedPaths(named.collect())),
+            known: Arc::new(all.iter().cloned().collect()),
             selected: BTreeSet::new(),
             request,
         };
-        let tracked = request.history.tracked_files()?;
-        let all = tracked.iter().map(|name| files.top.join(name));
-        let all = all.chain(files.former.keys().cloned());
-        files.selected = all.filter(|path| files.is_selected(path)).collect();
+        files.selected = all.into_iter().filter(|path| files.is_selected(path)).collect();
         Ok(files)
     }
 

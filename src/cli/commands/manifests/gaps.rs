@@ -15,9 +15,6 @@ use crate::build::survey::EntryOrigin;
 use crate::build::unapplied::{UnappliedReason, digest_of};
 use crate::diff::handwritten::sides::UncomparedFile;
 
-/// The reasons for which a file is read as data, and need not be YAML.
-const DATA_REASONS: [UnappliedReason; 2] = [UnappliedReason::FieldInput, UnappliedReason::Generator];
-
 pub(super) struct ChangeGaps<'a> {
     files: &'a ChangedFiles<'a>,
     sides: [&'a DeployedSide; 2],
@@ -52,9 +49,8 @@ impl<'a> ChangeGaps<'a> {
     /// Finds the files that were readable, and no longer are.
     pub(super) fn add_broken(&mut self, objects: &[Vec<PlacedManifest>; 2]) {
         let [old, new] = self.sides;
-        let data_files = self.unevaluated[1].files_with(&DATA_REASONS);
         for path in self.files.changed() {
-            let is_data = data_files.contains(path) || new.built.contains(path) || is_chart_part(&new.repository, path);
+            let is_data = new.data_files.contains(path) || is_chart_part(&new.repository, path);
             if old.survey.deployed.contains(path)
                 && !is_data
                 && new.repository.is_file(path)
@@ -67,7 +63,7 @@ impl<'a> ChangeGaps<'a> {
         }
 
         let cycles = self.unevaluated.each_ref();
-        let [before, after] = cycles.map(|side| side.files_with(&[UnappliedReason::Cycle]));
+        let [before, after] = cycles.map(UnevaluatedParts::list_cycles);
         for path in after.difference(&before) {
             let name = self.files.names.show(path);
             self.broken.insert(format!("{name} now includes itself"));
@@ -184,7 +180,7 @@ impl<'a> ChangeGaps<'a> {
         for [old, new] in differing {
             for part in self.without_moved([old, new]) {
                 let is_covered = match part.reason {
-                    UnevaluatedReason::Unapplied(UnappliedReason::FieldInput) => {
+                    UnevaluatedReason::Unapplied(UnappliedReason::FieldInput | UnappliedReason::HashSuffix) => {
                         values_files.contains(&self.files.names.show(&part.file))
                     }
                     // A new deployer leaves nothing behind, and the objects of a deleted deployer are removed.

@@ -100,6 +100,12 @@ impl EntryObjects {
             .or_else(|| self.find_deployer(output.owner.as_ref())?.changed_file.clone())
     }
 
+    fn add_config_maps_to(&self, reader: &mut ChartReader<'_>) {
+        for placed in &self.placed {
+            reader.add_config_map(&placed.object);
+        }
+    }
+
     /// Must follow the charts, because each object gets a copy of its deployer.
     fn link_deployers(&mut self) {
         let chains: BTreeMap<usize, Rc<ManifestObject>> = self
@@ -189,10 +195,10 @@ impl<'a> ManifestConverter<'a> {
         for (index, entry) in side.survey.entries.iter().enumerate() {
             let mut own = self.convert_entry(side, index, &shared_charts, &mut objects.release_files);
             if is_plain(entry) {
-                add_config_maps(&mut shared_charts, side, entry, &own);
+                own.add_config_maps_to(&mut shared_charts);
             } else {
                 let mut charts = ChartReader::new(files.top, &read_file);
-                add_config_maps(&mut charts, side, entry, &own);
+                own.add_config_maps_to(&mut charts);
                 self.add_charts(&mut own, entry, &charts, &mut objects.release_files);
             }
             objects.entries.push(own);
@@ -378,23 +384,9 @@ fn read_source(files: &ChangedFiles<'_>, side: &DeployedSide, path: &Path) -> Op
     ))
 }
 
-fn has_field(side: &DeployedSide, kustomization: u32, key: &str) -> bool {
+fn has_helm_charts(side: &DeployedSide, kustomization: u32) -> bool {
     let manifest = side.repository.peek_manifest(side.repository.path_of(kustomization));
-    manifest.first().get(key).is_some()
-}
-
-/// The output of Kustomize contains the generated ConfigMaps themselves.
-fn add_config_maps(reader: &mut ChartReader<'_>, side: &DeployedSide, entry: &SurveyedEntry, objects: &EntryObjects) {
-    for placed in &objects.placed {
-        reader.add_config_map(&placed.object);
-    }
-    let unprinted = entry.expanded.outputs.iter().filter(|output| !output.is_printed());
-    let applied = unprinted.flat_map(|output| &output.notes.kustomizations);
-    for file in BTreeSet::from_iter(applied.map(|applied| applied.file)) {
-        if has_field(side, file, "configMapGenerator") {
-            reader.add_generators(side.repository.path_of(file));
-        }
-    }
+    manifest.first().get("helmCharts").is_some()
 }
 
 /// Adds a stand-in for each item of `helmCharts` that was not rendered.
@@ -407,7 +399,7 @@ fn add_helm_charts(
     release_files: &mut BTreeSet<String>,
 ) {
     let applied = output.notes.kustomizations.iter();
-    for applied in applied.filter(|applied| has_field(side, applied.file, "helmCharts")) {
+    for applied in applied.filter(|applied| has_helm_charts(side, applied.file)) {
         let file = side.repository.path_of(applied.file);
         for stand_in in reader.read_helm_charts(file) {
             release_files.extend(stand_in.charts.iter().flat_map(|chart| chart.files.clone()));

@@ -86,7 +86,7 @@ impl<'a> RemovalDoubts<'a> {
             return names.any(|name| self.templated.contains(&(placed.id.kind.clone(), name.to_owned())));
         }
         // A template is no valid YAML either, but Helm has shown what it contains.
-        let is_read_as_yaml = !self.new.built.contains(&placed.file) && !is_chart_part(repository, &placed.file);
+        let is_read_as_yaml = !self.new.data_files.contains(&placed.file) && !is_chart_part(repository, &placed.file);
         if is_read_as_yaml
             && self.files.is_changed(&placed.file)
             && repository.peek_manifest(&placed.file).fault.is_some()

@@ -121,9 +121,10 @@ impl UnevaluatedParts {
         found
     }
 
-    pub(super) fn files_with(&self, reasons: &[UnappliedReason]) -> BTreeSet<&Path> {
-        let has_reason = |part: &&UnevaluatedPart| matches!(part.reason, UnevaluatedReason::Unapplied(own) if reasons.contains(&own));
-        self.parts.iter().filter(has_reason).map(|part| &*part.file).collect()
+    /// The Kustomizations that include themselves.
+    pub(super) fn list_cycles(&self) -> BTreeSet<&Path> {
+        let is_cycle = |part: &&UnevaluatedPart| part.reason == UnevaluatedReason::Unapplied(UnappliedReason::Cycle);
+        self.parts.iter().filter(is_cycle).map(|part| &*part.file).collect()
     }
 }
 
@@ -169,7 +170,9 @@ impl PartCollector<'_> {
 
     fn add_output(&mut self, output: &BuildOutput) {
         let repository = &self.side.repository;
-        for part in &output.notes.unapplied {
+        // The values of a chart are compared, and account for their own files.
+        let parts = output.notes.unapplied.iter();
+        for part in parts.filter(|part| part.reason != UnappliedReason::Chart) {
             let file = repository.path_of(part.span.file);
             let changed_file = self.objects.find_change(self.files, self.side, output, file);
             self.add(

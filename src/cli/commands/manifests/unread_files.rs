@@ -56,7 +56,7 @@ pub(super) fn describe_file(
     let target = repository.follow_links(path);
     let is_link = target.is_some_and(|target| target != path && survey.deployed.contains(&target));
     if !files.selected.contains(path)
-        || side.built.contains(path)
+        || side.data_files.contains(path)
         || survey.undeployed.contains(path)
         || is_link
         || has_extension(path, &PROSE)

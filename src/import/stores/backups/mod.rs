@@ -13,6 +13,7 @@ mod velero;
 
 use std::collections::BTreeSet;
 
+pub(super) use self::unread::find_claims;
 use super::lasting_volumes::lasting_volumes;
 use crate::blueprint::raw::Name;
 use crate::blueprint::volume_claims::VolumeBackup;

@@ -101,7 +101,8 @@ fn find_part_reach(part: &PossibleBackup, cluster: &ClusterObjects<'_>) -> Backu
     }
 }
 
-fn find_claims(root: &Value) -> impl Iterator<Item = String> {
+/// The names under keys such as `existingClaim`, at any depth.
+pub(in crate::import) fn find_claims(root: &Value) -> impl Iterator<Item = String> {
     let values = find_values(root, &["claim", "pvc"]).into_iter();
     values.filter_map(Value::as_str).map(str::to_owned)
 }

@@ -101,6 +101,20 @@ a value with an unknown variable is a gap:
   objects: {shop/app: {a: hagen-unknown-a}}
   gaps: [value app/map.yaml]
 
+a number of instances that an unknown value may have chosen is unknown:
+  files:
+    cluster/app.yaml: !Flux {postBuild: {substituteFrom: [{kind: Secret, name: absent}]}}
+    app/release.yaml: !Release {values: {replicated: "${REPLICATED}"}}
+    chart/templates/database.yaml: |
+      apiVersion: postgresql.cnpg.io/v1
+      kind: Cluster
+      metadata: {name: orders}
+      spec:
+        instances: {{ if .Values.replicated }}3{{ else }}1{{ end }}
+        storage: {size: 9Gi}
+  runs:
+    assess --build --from cluster --verbose: {datastores: {orders: {members: null}}, prints: [REPLICATED]}
+
 an unknown value that the chart does not print is a gap of the release:
   files:
     cluster/app.yaml: !Flux {postBuild: {substituteFrom: [{kind: Secret, name: absent}]}}

@@ -34,7 +34,7 @@ an overlay may patch the objects of a remote base further down:
   objects: {app: {a: patched}}
   gaps: [remote app/kustomization.yaml]
 
-what may change any object makes the whole build a gap:
+what may change any object makes the build a gap, in which only assess and diff see the objects:
   files:
     cluster/apps.yaml:
       - !Flux app
@@ -50,7 +50,7 @@ what may change any object makes the whole build a gap:
   objects: {app}
   gaps: [failure component/kustomization.yaml, failure patch/kustomization.yaml, failure transformer/plugin.yaml]
   runs:
-    assess --build --from cluster --verbose: {datastores: {}, prints: [component/kustomization.yaml, patch/kustomization.yaml]}
+    assess --build --from cluster --verbose: {datastores: {raw}, prints: [component/kustomization.yaml, patch/kustomization.yaml]}
 
 plugins and Jsonnet are gaps, but overrides of Argo CD are applied:
   files:
