@@ -75,5 +75,8 @@ mod verdict;
 pub mod verify;
 pub mod write;
 
+#[cfg(fuzzing)]
+pub use self::build::fuzzing;
+
 // The released name.
 pub use self::scan as estate;

@@ -29,6 +29,12 @@ mod entry;
 mod expanded;
 pub(crate) mod field;
 mod flux;
+#[cfg(any(fuzzing, test))]
+#[cfg_attr(
+    not(fuzzing),
+    expect(unreachable_pub, reason = "only the build of the fuzzer exports it")
+)]
+pub mod fuzzing;
 pub(crate) mod helm;
 mod inventory;
 pub(crate) mod job;

@@ -161,7 +161,7 @@ fn write_value(node: &Node, indent: usize, out: &mut String) {
         NodeKind::Map(entries) => {
             for entry in entries {
                 start_line(indent, out);
-                push_yaml(&entry.key, out);
+                write_key(entry, out);
                 out.push(':');
                 write_value(&entry.value, indent + 2, out);
             }
@@ -169,12 +169,24 @@ fn write_value(node: &Node, indent: usize, out: &mut String) {
     }
 }
 
+/// The key `on` means `true`, and would mean something else in quotes.
+fn write_key(entry: &Entry, out: &mut String) {
+    if entry.key_plain && !entry.key.is_empty() && is_word(&entry.key) {
+        out.push_str(&entry.key);
+    } else {
+        push_yaml(&entry.key, out);
+    }
+}
+
+/// Only numbers, Booleans and null must stay without quotes, and they consist of these characters.
+fn is_word(text: &str) -> bool {
+    text != "-" && text.chars().all(|c| c.is_ascii_alphanumeric() || "+-._~".contains(c))
+}
+
 fn write_scalar(scalar: &Scalar, indent: usize, out: &mut String) {
     let text = &*scalar.text;
     out.push(' ');
-    // Only numbers, Booleans and null must stay without quotes, and they consist of these characters.
-    let is_word = text != "-" && text.chars().all(|c| c.is_ascii_alphanumeric() || "+-._~".contains(c));
-    if scalar.plain && is_word {
+    if scalar.plain && is_word(text) {
         out.push_str(if text.is_empty() { "null" } else { text });
     } else if fits_literal_block(text) {
         out.push_str(if text.ends_with('\n') { "|" } else { "|-" });
@@ -207,7 +219,7 @@ mod tests {
     fn a_written_object_reads_back_the_same() {
         let text = r#"{typed: [1, 0644, on, ~, -1.5], quoted: ["1", "on", "", "-", "a: b", " #"], empty: [{}, []],
             lines: ["a\nb", "a\n\n  b\n", "a\n\n", "\na\n", " a\nb", "\n", "a\r\nb", "a\n---\nb"],
-            "<<": [[{a: b c}]]}"#;
+            keys: {on: a, "off": b, 0644: c, "0755": d}, "<<": [[{a: b c}]]}"#;
         let parse = |text: &str| yaml::parse_foreign(&Source::new("a", text), 0).0.remove(0);
         let mut written = String::new();
         super::write_document(&parse(text), &mut written);
