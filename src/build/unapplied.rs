@@ -12,8 +12,6 @@ pub(crate) enum UnappliedReason {
     FieldInput,
     /// An item of `generators`, which may be a plugin, or a file that it names.
     Generator,
-    /// A generator of a ConfigMap or Secret whose name gets a hash of its data, or a file of that generator.
-    HashSuffix,
     /// An item of `helmCharts`.
     Chart,
     /// A field that also changes objects which were not read.
@@ -27,6 +25,10 @@ pub(crate) enum UnappliedReason {
     Unreadable,
     /// A Kustomization that includes itself.
     Cycle,
+    /// A generator of a ConfigMap or Secret whose name gets a hash of its data, or a file of that generator.
+    ///
+    /// It comes last, because a report names only the first reason of each file.
+    HashSuffix,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
