@@ -84,18 +84,17 @@ fn read_repository(files: &[(&str, &str)], runner: &BuildRunner) {
 mod tests {
     use std::path::Path;
 
+    fn run_seeds(name: &str, target: fn(&str)) {
+        let seeds = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/seeds").join(name);
+        for seed in std::fs::read_dir(seeds).unwrap() {
+            target(&std::fs::read_to_string(seed.unwrap().path()).unwrap());
+        }
+    }
+
     #[test]
     fn the_seeds_keep_the_properties() {
-        let seeds = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/seeds");
-        let targets: [(&str, fn(&str)); 3] = [
-            ("patches", super::apply_patches),
-            ("substitution", super::substitute_variables),
-            ("yaml", super::read_yaml),
-        ];
-        for (name, target) in targets {
-            for seed in std::fs::read_dir(seeds.join(name)).unwrap() {
-                target(&std::fs::read_to_string(seed.unwrap().path()).unwrap());
-            }
-        }
+        run_seeds("patches", super::apply_patches);
+        run_seeds("substitution", super::substitute_variables);
+        run_seeds("yaml", super::read_yaml);
     }
 }

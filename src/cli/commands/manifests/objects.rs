@@ -168,7 +168,12 @@ impl ObjectAddress {
 pub(super) struct ManifestConverter<'a> {
     files: &'a ChangedFiles<'a>,
     runs_programs: bool,
-    known: BTreeMap<(ObjectId, Rc<ManifestRoot>), (&'a Node, Rc<Value>)>,
+    known: BTreeMap<(ObjectId, Rc<ManifestRoot>), ConvertedObject<'a>>,
+}
+
+struct ConvertedObject<'a> {
+    node: &'a Node,
+    value: Rc<Value>,
 }
 
 impl<'a> ManifestConverter<'a> {
@@ -296,9 +301,12 @@ impl<'a> ManifestConverter<'a> {
 
     fn share_value(&mut self, node: &'a Node, root: &Rc<ManifestRoot>) -> Rc<Value> {
         let entry = self.known.entry((ObjectId::in_cluster(node), Rc::clone(root)));
-        let (first, value) = entry.or_insert_with(|| (node, to_value(node)));
-        if std::ptr::eq(*first, node) || *first == node {
-            Rc::clone(value)
+        let first = entry.or_insert_with(|| ConvertedObject {
+            node,
+            value: to_value(node),
+        });
+        if std::ptr::eq(first.node, node) || first.node == node {
+            Rc::clone(&first.value)
         } else {
             to_value(node)
         }
