@@ -120,12 +120,16 @@ impl<'a> BatchRunner<'a> {
             built.doubt_unprinted_values();
             built
         };
-        let mut built: Vec<BuiltPart> = parts
-            .into_par_iter()
-            .with_max_len(1)
-            .enumerate()
-            .map(build_part)
-            .collect();
+        // Threads repay their cost only while programs run.
+        let has_job = parts
+            .iter()
+            .any(|part| matches!(part.content, Ok(PreparedBuild::Job(_))));
+        let mut built: Vec<BuiltPart> = if has_job {
+            let parts = parts.into_par_iter().with_max_len(1);
+            parts.enumerate().map(build_part).collect()
+        } else {
+            parts.into_iter().enumerate().map(build_part).collect()
+        };
         for part in built.iter_mut().filter(|part| part.content.is_ok()) {
             self.bytes += part.size_in_bytes();
             if self.bytes > MAX_TOTAL_MIB << 20 {

@@ -102,9 +102,16 @@ fn children(node: &Node) -> impl Iterator<Item = &Node> {
 }
 
 pub(crate) fn scalars(node: &Node) -> Vec<&Node> {
-    match node.kind {
-        NodeKind::Scalar(_) => vec![node],
-        NodeKind::List(_) | NodeKind::Map(_) => children(node).flat_map(scalars).collect(),
+    let mut found = Vec::new();
+    collect_scalars(node, &mut found);
+    found
+}
+
+fn collect_scalars<'a>(node: &'a Node, found: &mut Vec<&'a Node>) {
+    match &node.kind {
+        NodeKind::Scalar(_) => found.push(node),
+        NodeKind::List(items) => items.iter().for_each(|item| collect_scalars(item, found)),
+        NodeKind::Map(entries) => entries.iter().for_each(|entry| collect_scalars(&entry.value, found)),
     }
 }
 

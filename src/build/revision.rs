@@ -69,7 +69,7 @@ impl RevisionFiles {
         if let Some(known) = resolved().get(path.as_os_str()) {
             return known.clone();
         }
-        if path.components().nth(MAX_PATH_STEPS).is_some() {
+        if path.as_os_str().len() > MAX_PATH_STEPS && path.components().nth(MAX_PATH_STEPS).is_some() {
             return ResolvedPath::new(path.to_path_buf(), PathType::Other);
         }
 

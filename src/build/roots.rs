@@ -8,6 +8,7 @@ use super::references::DeployedName;
 use super::repository::BuildRepository;
 use crate::diagnostics::gap::GapReason;
 use crate::document::Span;
+use crate::env::paths::normalize;
 
 /// The place from which a deployer takes its files.
 #[derive(Clone)]
@@ -79,7 +80,8 @@ impl SourceRoots {
                 by_source.entry(used.source.label()).or_default().push(used);
             }
         }
-        let parents = entry.ancestors().filter(|parent| parent.starts_with(&repository.top));
+        let parents = entry.ancestors().take_while(|parent| *parent != repository.top);
+        let parents = parents.filter(|parent| parent.starts_with(&repository.top));
         let candidates: Vec<&Path> = std::iter::once(repository.top.as_path()).chain(parents).collect();
         for uses in by_source.values() {
             let count = |root: &Path| {
@@ -88,8 +90,8 @@ impl SourceRoots {
                     .count()
             };
             // Of equal candidates the first wins.
-            let best = candidates.iter().rev().max_by_key(|root| count(root));
-            if let Some(root) = best.filter(|root| count(root) > 0) {
+            let counted = candidates.iter().rev().map(|root| (root, count(root)));
+            if let Some((root, 1..)) = counted.max_by_key(|(_, count)| *count) {
                 uses.iter().for_each(|used| self.add(&used.source, root));
             }
         }
@@ -129,7 +131,10 @@ impl SourceRoots {
 
 /// The root itself exists in any repository, so it is no evidence.
 fn exists_below(repository: &BuildRepository, root: &Path, written: &str) -> bool {
-    repository
-        .resolve(root, written, Span::default())
-        .is_ok_and(|path| path != root && path.starts_with(root))
+    // Most of the tried paths do not exist, and `resolve` would write a finding for each.
+    let path = normalize(&root.join(written));
+    repository.exists(&path)
+        && path != root
+        && path.starts_with(root)
+        && repository.resolve(root, written, Span::default()).is_ok()
 }

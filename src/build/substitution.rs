@@ -94,10 +94,12 @@ pub(super) fn substitute(
         }
 
         let expanded = expander.expand_object(object, text);
-        let uses = find_uses(object);
-        for (name, doubt) in std::mem::take(&mut expander.doubts) {
-            let used_at = uses.get(name.as_str()).map_or(object.span, |value| value.span);
-            expander.record_doubt(&name, doubt, source_span(used_at), record);
+        if !expander.doubts.is_empty() {
+            let uses = find_uses(object);
+            for (name, doubt) in std::mem::take(&mut expander.doubts) {
+                let used_at = uses.get(name.as_str()).map_or(object.span, |value| value.span);
+                expander.record_doubt(&name, doubt, source_span(used_at), record);
+            }
         }
         *object = match expanded {
             Ok(Some(expanded)) => expanded,

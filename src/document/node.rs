@@ -68,7 +68,7 @@ impl Scalar {
             return ScalarType::Text;
         }
         match &*self.text {
-            "" | "~" | "null" | "Null" | "NULL" => ScalarType::Null,
+            text if is_null_word(text) => ScalarType::Null,
             "true" | "True" | "TRUE" => ScalarType::Bool(true),
             "false" | "False" | "FALSE" => ScalarType::Bool(false),
             text if is_integer(text) => ScalarType::Integer,
@@ -89,6 +89,10 @@ pub(super) fn by_key(entries: &[Entry]) -> HashMap<&str, &Node> {
 
 fn strip_plus_minus(text: &str) -> &str {
     text.strip_prefix(['-', '+']).unwrap_or(text)
+}
+
+fn is_null_word(text: &str) -> bool {
+    matches!(text, "" | "~" | "null" | "Null" | "NULL")
 }
 
 fn is_integer(text: &str) -> bool {
@@ -140,7 +144,8 @@ impl Node {
 
     /// Whether it is null.
     pub fn is_null(&self) -> bool {
-        self.scalar().is_some_and(|scalar| scalar.kind() == ScalarType::Null)
+        // Every look at a text asks this, so it must not try to read a number, as `Scalar::kind` does.
+        matches!(&self.kind, NodeKind::Scalar(scalar) if scalar.plain && is_null_word(&scalar.text))
     }
 
     /// Whether two nodes are equal, ignoring their locations.

@@ -19,7 +19,8 @@ pub(crate) fn lists_word(list: &str, word: &str) -> bool {
 impl KnownEngine {
     /// Takes the name of an engine or of one of its plain images.
     pub(crate) fn from_name(name: &str) -> Option<&'static Self> {
-        catalog().engines.iter().find(|engine| engine.is_plain_image(name))
+        let program = image_program(name);
+        catalog().engines.iter().find(|engine| engine.has_image_named(program))
     }
 
     /// The name may end with a version, as `spilo-17` does.
@@ -28,14 +29,15 @@ impl KnownEngine {
         catalog()
             .engines
             .iter()
-            .find(|engine| engine.is_plain_image(name) || engine.variants.iter().any(|variant| variant == name))
+            .find(|engine| engine.has_image_named(name) || engine.variants.iter().any(|variant| variant == name))
     }
 
     pub(crate) fn is_plain_image(&self, image: &str) -> bool {
-        self.images
-            .iter()
-            .chain([&self.name])
-            .any(|name| name == image_program(image))
+        self.has_image_named(image_program(image))
+    }
+
+    fn has_image_named(&self, program: &str) -> bool {
+        self.name == program || self.images.iter().any(|name| name == program)
     }
 
     pub(crate) fn is_started_by(&self, program: &str) -> bool {

@@ -34,12 +34,34 @@ pub(crate) fn pod_field(kind: &str, field: &str) -> String {
 
 /// Whether objects of a kind have no namespace. Custom kinds of that scope begin with `Cluster` by convention.
 pub(crate) fn is_cluster_scoped(kind: &str) -> bool {
-    const KINDS: &str = "APIService CSIDriver CSINode CustomResourceDefinition DeviceClass FlowSchema GatewayClass \
-        IngressClass MutatingAdmissionPolicy MutatingAdmissionPolicyBinding MutatingWebhookConfiguration Namespace \
-        Node PersistentVolume PriorityClass PriorityLevelConfiguration RuntimeClass StorageClass \
-        ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration VolumeAttachment \
-        VolumeAttributesClass VolumeSnapshotClass VolumeSnapshotContent";
-    kind.starts_with("Cluster") && kind != "Cluster" || KINDS.split(' ').any(|own| own == kind)
+    const KINDS: [&str; 25] = [
+        "APIService",
+        "CSIDriver",
+        "CSINode",
+        "CustomResourceDefinition",
+        "DeviceClass",
+        "FlowSchema",
+        "GatewayClass",
+        "IngressClass",
+        "MutatingAdmissionPolicy",
+        "MutatingAdmissionPolicyBinding",
+        "MutatingWebhookConfiguration",
+        "Namespace",
+        "Node",
+        "PersistentVolume",
+        "PriorityClass",
+        "PriorityLevelConfiguration",
+        "RuntimeClass",
+        "StorageClass",
+        "ValidatingAdmissionPolicy",
+        "ValidatingAdmissionPolicyBinding",
+        "ValidatingWebhookConfiguration",
+        "VolumeAttachment",
+        "VolumeAttributesClass",
+        "VolumeSnapshotClass",
+        "VolumeSnapshotContent",
+    ];
+    kind.starts_with("Cluster") && kind != "Cluster" || KINDS.contains(&kind)
 }
 
 /// The group is empty for the core API.
