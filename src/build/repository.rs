@@ -114,6 +114,11 @@ impl BuildRepository {
         self.files.known = Some(files);
     }
 
+    /// Whether the walk has asked for this path or for one below it, even in vain.
+    pub(crate) fn was_looked_up(&self, path: &Path) -> bool {
+        self.files.was_resolved(path)
+    }
+
     /// The addresses of the git remotes of the checkout.
     pub(super) fn remotes(&self) -> &BTreeSet<String> {
         self.remotes.get_or_init(|| read_remotes(&self.top))

@@ -63,6 +63,12 @@ impl RevisionFiles {
         self.resolve_behind(path, 0)
     }
 
+    /// A path is resolved together with all directories above it.
+    pub(super) fn was_resolved(&self, path: &Path) -> bool {
+        let resolved = self.resolved.lock().unwrap_or_else(PoisonError::into_inner);
+        resolved.contains_key(path.as_os_str())
+    }
+
     /// `links` have been followed on the way to the path.
     fn resolve_behind(&self, path: &Path, links: usize) -> ResolvedPath {
         let resolved = || self.resolved.lock().unwrap_or_else(PoisonError::into_inner);

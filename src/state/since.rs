@@ -125,6 +125,25 @@ pub(crate) fn list_tracked(top: &Path) -> Result<Vec<String>, SourceError> {
     Ok(split_names(&git_output(&top, &["-C", &top, "ls-files", "-z"], &[])?))
 }
 
+/// The submodules that were added, removed or set to another commit since the merge base with a revision.
+pub(crate) fn list_changed_submodules(revision: &str, top: &Path) -> Result<Vec<String>, SourceError> {
+    let top = top.to_string_lossy();
+    let within = ["-C", &top, "--no-optional-locks"];
+    let run = |arguments: &[&str]| git_output(&top, &[&within, arguments].concat(), &[]);
+    let base = trim_output(&run(&["merge-base", "--end-of-options", revision, "HEAD"])?);
+    // The flag overrules `ignore = all` in `.gitmodules`, which the change itself could set.
+    let flags = ["--raw", "--no-renames", "--ignore-submodules=dirty", "-z"];
+    let words = split_names(&run(&[&["diff"], &flags[..], &[&base, "--"]].concat())?);
+    let changes = words.chunks_exact(2).filter(|change| has_submodule_mode(&change[0]));
+    Ok(changes.map(|change| change[1].clone()).collect())
+}
+
+/// Takes a record of `git diff --raw`, which begins with the old and the new mode of a file.
+fn has_submodule_mode(record: &str) -> bool {
+    let mut modes = record.trim_start_matches(':').split(' ').take(2);
+    modes.any(|mode| mode == SUBMODULE_MODE)
+}
+
 /// The files of `git diff --name-status`, each with the name that it had; none for a new one.
 fn parse_name_status(words: &[String]) -> Vec<(String, Option<String>)> {
     let mut words = words.iter().cloned();
@@ -141,6 +160,8 @@ fn parse_name_status(words: &[String]) -> Vec<(String, Option<String>)> {
     }
     changes
 }
+
+const SUBMODULE_MODE: &str = "160000";
 
 const SHALLOW_CLONE_HINT: &str =
     "fetch the full history with `git fetch --unshallow`; in GitHub Actions, set `fetch-depth: 0` on actions/checkout";

@@ -78,6 +78,13 @@ impl InputHistory {
         Ok(files.into_iter().map(|(path, bytes)| (top.join(path), bytes)).collect())
     }
 
+    /// The absolute paths of the submodules that were added, removed or set to another commit.
+    pub(crate) fn changed_submodules(&self, revision: &str) -> Result<Vec<PathBuf>, Failure> {
+        let names = since::list_changed_submodules(revision, self.top())
+            .map_err(|problem| super::source_error::to_failure(&problem))?;
+        Ok(names.iter().map(|name| self.top().join(name)).collect())
+    }
+
     /// The added, changed and deleted files at or below a path, by their names from the root of the repository.
     pub(crate) fn changed_names(&self, path: &Path) -> Vec<String> {
         let real = Path::new(".").join(path).canonicalize().unwrap_or_default();

@@ -106,3 +106,38 @@ fn a_sample_that_its_application_never_listed_may_be_deleted() {
     remove(&shell, "k8s/shop/runbook");
     assert_in_every_mode(&shell, 0, "no object changes");
 }
+
+/// Commits a submodule that is not checked out, and then sets it to another commit.
+fn bump_submodule(shell: &Shell, path: &str) {
+    std::fs::create_dir_all(shell.path().join(path)).unwrap();
+    let set_commit = |digit: &str| {
+        let commit = digit.repeat(40);
+        shell
+            .git(&format!("update-index --add --cacheinfo 160000,{commit},{path}"))
+            .exits(0);
+    };
+    set_commit("1");
+    shell.git("commit -qm submodule").exits(0);
+    set_commit("2");
+}
+
+#[test]
+fn a_new_revision_of_a_submodule_is_not_compared() {
+    let modules = "[submodule \"vendor\"]\npath = k8s/vendor\nignore = all\n";
+    let shell = cluster(&[(".gitmodules", modules)]);
+    bump_submodule(&shell, "k8s/vendor");
+    assert_in_every_mode(&shell, 0, "the revisions of a submodule are not compared");
+    gate(&shell, "--require-coverage").exits(1).prints("k8s/vendor");
+    gate(&shell, "--require-coverage --exclude k8s/vendor").exits(0);
+}
+
+#[test]
+fn a_submodule_outside_the_named_paths_counts_only_if_it_is_used() {
+    let unused = cluster(&[]);
+    bump_submodule(&unused, "shared");
+    gate(&unused, "--require-coverage").exits(0);
+
+    let used = cluster(&[(OVERLAY, "resources: [claim.yaml, ../../shared/base]\n")]);
+    bump_submodule(&used, "shared");
+    assert_in_every_mode(&used, 0, "the revisions of a submodule are not compared");
+}

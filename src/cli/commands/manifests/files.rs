@@ -50,6 +50,8 @@ pub(super) struct ChangedFiles<'a> {
     pub known: Arc<HashSet<PathBuf>>,
     /// Those of them that `--files` selects.
     pub selected: BTreeSet<PathBuf>,
+    /// The changed submodules of the whole repository. The earlier contents of their files are unknown.
+    pub submodules: Vec<PathBuf>,
     pub request: &'a SidesRequest<'a>,
 }
 
@@ -68,10 +70,16 @@ impl<'a> ChangedFiles<'a> {
             names: Rc::new(NamedPaths(named.collect())),
             known: Arc::new(all.iter().cloned().collect()),
             selected: BTreeSet::new(),
+            submodules: request.history.changed_submodules(request.revision)?,
             request,
         };
         files.selected = all.into_iter().filter(|path| files.is_selected(path)).collect();
         Ok(files)
+    }
+
+    /// Whether a path of `--files` is this path, or a directory above it.
+    pub(super) fn is_named(&self, path: &Path) -> bool {
+        self.names.split(path).is_some()
     }
 
     fn is_selected(&self, path: &Path) -> bool {
@@ -100,7 +108,7 @@ impl<'a> ChangedFiles<'a> {
 
     /// Whether a file is below `--files`, and left out only because it is hidden or in a directory such as `vendor`.
     pub(super) fn is_skipped(&self, path: &Path) -> bool {
-        !self.selected.contains(path) && self.names.split(path).is_some() && !self.is_excluded(path)
+        !self.selected.contains(path) && self.is_named(path) && !self.is_excluded(path)
     }
 
     pub(super) fn is_hidden(&self, path: &Path) -> bool {

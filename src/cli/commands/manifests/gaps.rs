@@ -144,6 +144,18 @@ impl<'a> ChangeGaps<'a> {
         })
     }
 
+    /// Adds the changed submodules below `--files`, and those into which a Kustomization or a deployer leads.
+    pub(super) fn add_submodules(&mut self) {
+        for path in &self.files.submodules {
+            let is_used = self.sides.iter().any(|side| side.repository.was_looked_up(path));
+            if (is_used || self.files.is_named(path)) && !self.files.is_excluded(path) {
+                let cause = "the revisions of a submodule are not compared";
+                let next_step = "compare them inside the submodule, or leave it out with `--exclude`";
+                self.add(path, GapWording::new(cause, next_step));
+            }
+        }
+    }
+
     /// Adds the changed files that only inferred entries lead to.
     pub(super) fn add_files_outside_entries(&mut self) {
         let entries = self.sides.iter().flat_map(|side| &side.survey.entries);

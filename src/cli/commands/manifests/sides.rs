@@ -106,6 +106,7 @@ fn pair_sides(
     let mut grouped = GroupedManifests::new(objects);
     gaps.add_unevaluated(&grouped, &values_files);
     gaps.forget_uncertain_removals(&mut grouped);
+    gaps.add_submodules();
     if build.is_some_and(|build| !build.entries.is_empty()) {
         gaps.add_files_outside_entries();
     }
