@@ -177,6 +177,37 @@ fn only_one_of_several_environments_is_assessed() {
 }
 
 #[test]
+fn production_is_told_by_a_whole_word() {
+    for other in ["products/staging", "products/non-prod"] {
+        let shell = Shell::new();
+        shell.write("products/db/db.yaml", &database("shop"));
+        shell.write("products/db/kustomization.yaml", "resources: [db.yaml]");
+        shell.write(
+            "products/prod2/kustomization.yaml",
+            "{resources: [../db], commonAnnotations: {a: b}}",
+        );
+        // The other overlay is the larger one, and only it has a backup.
+        shell.write(&format!("{other}/dump.yaml"), &dump_job("shop"));
+        shell.write(&format!("{other}/kustomization.yaml"), "resources: [../db, dump.yaml]");
+        shell
+            .run("assess --from .")
+            .prints(&format!("{other}: it defines objects that `products/prod2`"));
+    }
+}
+
+#[test]
+fn a_broken_kustomization_is_named_and_fails_a_run_with_objectives() {
+    let shell = Shell::new();
+    shell.write("k8s/web/web.yaml", &caller("shop", "web", "MODE", "a"));
+    shell.write("k8s/db/db.yaml", &database("shop"));
+    shell.write("k8s/db/kustomization.yaml", "resources: [db.yaml");
+    shell
+        .run("assess --from k8s --rto 1d --accept-conditions")
+        .exits(1)
+        .prints("k8s/db/kustomization.yaml: the file");
+}
+
+#[test]
 fn a_deployer_decides_about_its_path() {
     let shell = with_job_in("k8s/jobs/dump.yaml");
     shell.write("prod/jobs.yaml", &flux("path: ./k8s/jobs"));

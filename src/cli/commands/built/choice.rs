@@ -122,10 +122,9 @@ impl ChosenEntries {
     fn add_one_cluster(&mut self, mut entries: Vec<SurveyedEntry>) {
         entries.sort_by_cached_key(|entry| {
             let path = paths::relative_to(&self.repository.top, &entry.path);
-            let is_production = path.split(['/', '-', '_', '.']).any(|word| word.starts_with("prod"));
             let outputs = entry.expanded.outputs.iter();
             let size: usize = outputs.map(|output| output.objects().len()).sum();
-            Reverse((self.selection.names(entry), is_production, size))
+            Reverse((self.selection.names(entry), is_production(&path), size))
         });
 
         let mut definitions: BTreeMap<ObjectId, PathBuf> = BTreeMap::new();
@@ -180,6 +179,18 @@ impl ChosenEntries {
         let manifest = self.repository.peek_manifest(kustomization);
         manifest.fault.is_none() && manifest.first().map().is_some()
     }
+}
+
+/// Whether a path has a word such as `prod` or `production2`. `products` and `non-prod` do not count.
+fn is_production(path: &str) -> bool {
+    let mut previous = "";
+    for word in path.split(|letter: char| !letter.is_alphabetic()) {
+        if matches!(word, "prd" | "prod" | "production") && !matches!(previous, "non" | "pre") {
+            return true;
+        }
+        previous = word;
+    }
+    false
 }
 
 /// The parts of one cluster often repeat their Namespace, their CRDs and their settings.

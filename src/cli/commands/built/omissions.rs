@@ -28,6 +28,7 @@ pub(super) fn add_omissions(sources: &mut RunningSources, entries: &ChosenEntrie
     let gaps = read.iter().flat_map(|entry| &entry.expanded.gaps);
     let (of_charts, others): (Vec<&BuildGap>, Vec<&BuildGap>) = gaps.partition(|gap| is_of_chart(gap));
     let advice = advise_build(entries);
+    add_broken_kustomizations(sources, entries);
 
     // Each release is listed by itself too, because it stays among the objects.
     if let Some(first) = of_charts.first() {
@@ -70,6 +71,20 @@ pub(super) fn add_omissions(sources: &mut RunningSources, entries: &ChosenEntrie
             add_unapplied(sources, repository, part, &advice);
         }
         sources.unread_parts.extend(describe_contents(repository, part));
+    }
+}
+
+/// Such a Kustomization yields no objects, so it counts as deployed as written, and no output reports it.
+fn add_broken_kustomizations(sources: &mut RunningSources, entries: &ChosenEntries) {
+    let reached = entries.as_written.iter().flat_map(|entry| &entry.reached);
+    let kustomizations = BTreeSet::from_iter(reached.filter(|path| is_kustomization(path)));
+    for path in kustomizations {
+        if let Some(fault) = entries.repository.peek_manifest(path).fault {
+            let hint = "correct it; `hagen check --files` shows the line";
+            let gap = SourceError::new(&display_name(path), format!("the file {fault}"), hint);
+            sources.gaps.push(gap);
+            sources.lacks_base = true;
+        }
     }
 }
 
