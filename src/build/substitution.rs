@@ -39,7 +39,8 @@ struct OutputTooLarge;
 struct VariableExpander {
     /// `None` for a value that is encrypted, or that must stay out of reports.
     values: BTreeMap<String, Option<String>>,
-    /// The places of the values. They are known only with [`UnknownVariables::AsWritten`], and then stand for the fields that use them.
+    /// The places of the values. They are known only with [`UnknownVariables::AsWritten`], and then stand for
+    /// the fields that use them.
     places: BTreeMap<String, Span>,
     /// The last source that is not in the files.
     unread: Option<DeployedName>,

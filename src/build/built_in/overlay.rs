@@ -57,6 +57,10 @@ const MAX_DEPTH: usize = 64;
 /// How often one build may include a file. Bases that are included twice on each level would double the work each time.
 const MAX_INCLUSIONS: usize = 5_000;
 const MAX_INCLUDED_MIB: usize = 256;
+/// The generators of one build read no further file after this much.
+const MAX_GENERATED_MIB: usize = 32;
+/// The API server accepts no larger ConfigMap or Secret.
+const MAX_OBJECT_DATA_BYTES: usize = 1 << 20;
 
 fn is_known_field(key: &str) -> bool {
     key == "helmCharts" || UNAPPLIED_FIELDS.contains(&key) || list_known_fields().any(|known| known == key)
@@ -79,6 +83,7 @@ pub(super) struct OverlayReader<'a> {
     open: Vec<u32>,
     inclusions: BTreeMap<u32, usize>,
     included_bytes: usize,
+    generated_bytes: usize,
 }
 
 impl<'a> OverlayReader<'a> {
@@ -96,6 +101,7 @@ impl<'a> OverlayReader<'a> {
             open: Vec::new(),
             inclusions: BTreeMap::new(),
             included_bytes: 0,
+            generated_bytes: 0,
         }
     }
 
@@ -300,7 +306,7 @@ impl<'a> OverlayReader<'a> {
         }
     }
 
-    /// A file that is no text gives a value that stands for its bytes.
+    /// A file that is no text, or too large for an object, gives a value that stands for its bytes.
     fn read_generator_input(&mut self, path: &Path, entry: &Node, has_suffix: bool) -> Option<Node> {
         let Some(path) = self.follow_links(path).filter(|path| self.repository.is_file(path)) else {
             self.skip_field(UnappliedReason::Missing, entry);
@@ -308,21 +314,24 @@ impl<'a> OverlayReader<'a> {
         };
         let file = self.repository.source_index(&path);
         self.record.used.insert(file);
+        // This must precede every look at the bytes, because a generator can name one large file thousands of times.
+        if self.generated_bytes > MAX_GENERATED_MIB << 20 {
+            self.skip_field(UnappliedReason::Generator, entry);
+            return None;
+        }
+        let bytes = self.repository.peek_bytes(&path).filter(|bytes| !bytes.is_empty());
+        self.generated_bytes += bytes.as_ref().map_or(0, |bytes| bytes.len());
+        let stand_in = bytes.map(|bytes| placeholder(&format!("data-{:016x}", digest_of(bytes))));
         if has_suffix {
             self.skip_file(UnappliedReason::HashSuffix, &path);
         }
 
         let text = &self.repository.sources[file as usize].text;
-        self.included_bytes += text.len();
-        // Past the limit, a file counts as data that is not read.
-        let is_within_limit = self.included_bytes <= MAX_INCLUDED_MIB << 20;
         let span = whole_file(&self.repository.sources, file);
-        if !text.is_empty() && is_within_limit {
-            return Some(text_node(text, span));
+        if text.is_empty() || text.len() > MAX_OBJECT_DATA_BYTES {
+            return Some(text_node(&stand_in.unwrap_or_default(), span));
         }
-        let bytes = self.repository.peek_bytes(&path).filter(|bytes| !bytes.is_empty());
-        let stand_in = bytes.map(|bytes| placeholder(&format!("data-{:016x}", digest_of(bytes))));
-        Some(text_node(&stand_in.unwrap_or_default(), span))
+        Some(text_node(text, span))
     }
 
     /// The file or directory behind a path; `None` if it is missing, or lies outside the repository.

@@ -107,6 +107,19 @@ fn a_sample_that_its_application_never_listed_may_be_deleted() {
     assert_in_every_mode(&shell, 0, "no object changes");
 }
 
+#[test]
+fn a_generator_past_its_limit_hides_no_deletion() {
+    let shell = cluster(&[]);
+    let files = Vec::from_iter((0..3000).map(|index| format!("key{index}=large.txt")));
+    let generator = format!("configMapGenerator: [{{name: large, files: [{}]}}]", files.join(", "));
+    shell.write(OVERLAY, &generator);
+    shell.write("k8s/shop/large.txt", &"text\n".repeat(1 << 20));
+    gate(&shell, "")
+        .exits(1)
+        .prints("PersistentVolumeClaim shop/data")
+        .prints("a generator or transformer of Kustomize was not run");
+}
+
 /// Commits a submodule that is not checked out, and then sets it to another commit.
 fn bump_submodule(shell: &Shell, path: &str) {
     std::fs::create_dir_all(shell.path().join(path)).unwrap();
