@@ -48,6 +48,8 @@ KUBE_STATE_DIR=$CACHE/kube-state-$(fingerprint "$LAB/kube-state/go.mod")
 FLUX_DIR=$CACHE/flux-$(fingerprint "$LAB"/flux/{go.mod,main.go})
 # shellcheck disable=SC2034
 FLUX_CLI_DIR=$CACHE/flux-cli-$FLUX_CLI_VERSION
+# shellcheck disable=SC2034
+KUSTOMIZE_CONTROLLER_DIR=$CACHE/kustomize-controller-$(fingerprint "$LAB/kustomize-controller/go.mod")
 EXPORTERS_DIR=$CACHE/exporters-$(fingerprint "$LAB/exporters/go.mod")
 # shellcheck disable=SC2034
 VALKEY_DIR=$CACHE/valkey-${VALKEY_VERSIONS// /-}
@@ -84,7 +86,7 @@ for entry in controlplane:CONTROLPLANE_DIR kwok:KWOK_DIR crds:CRDS_DIR kubestate
     promtool:PROMTOOL_DIR amtool:AMTOOL_DIR blackbox:BLACKBOX_DIR exporters:{EXPORTERS,PGBACKREST_EXPORTER}_DIR grafana:GRAFANA_DIR \
     cnpg:{CNPG,CNPG_BARMAN}_DIR cnpg_oldest:CNPG_OLDEST_DIR postgresql:POSTGRESQL_DIR flux_cli:FLUX_CLI_DIR \
     nodes:{NODES,NODE_POLICIES,NODE_IMAGES,CNPG_RELEASE}_DIR \
-    redis_clients:REDIS_CLIENTS_DIR \
+    redis_clients:REDIS_CLIENTS_DIR kustomize_controller:KUSTOMIZE_CONTROLLER_DIR \
     barman:BARMAN_VENV pgbouncer:PGBOUNCER_DIR valkey:VALKEY_DIR terraform:{TERRAFORM,STANDINS}_DIR \
     machine:MACHINE_DIR ansible:ANSIBLE_VENV conftest:CONFTEST_DIR pipelines:{ACTIONLINT_DIR,PIPELINES_VENV} network:NETWORK_VENV; do
     [[ -z ${HAGEN_PARTS:-} || " $HAGEN_PARTS " == *" ${entry%:*} "* ]] || printf -v "${entry#*:}" %s "/undeclared-part/${entry%:*}"
