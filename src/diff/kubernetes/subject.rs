@@ -41,6 +41,8 @@ pub(super) struct RiskSubject<'a> {
     pub part: Option<StorePart>,
     /// Whether its pods wait for somebody to delete them (`OnDelete`).
     pub on_delete: bool,
+    /// Whether all its pods stop before the first new one starts (`Recreate`).
+    pub stops_all_pods: bool,
     pub is_standalone_redis: bool,
     /// Whether GitOps tools must not prune it. hagen writes the annotations of both tools together.
     pub is_kept: bool,
@@ -57,6 +59,7 @@ impl<'a> RiskSubject<'a> {
             name: string_at(object, "/metadata/name"),
             part: store_part(object),
             on_delete: string_at(object, "/spec/updateStrategy/type") == "OnDelete",
+            stops_all_pods: string_at(object, "/spec/strategy/type") == "Recreate",
             is_standalone_redis: runs_standalone_server(object),
             is_kept: object["metadata"]["annotations"][FLUX_PRUNE] == "disabled",
             is_handwritten: false,

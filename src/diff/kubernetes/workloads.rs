@@ -24,6 +24,11 @@ pub(super) fn restart_rating(subject: RiskSubject<'_>) -> RiskRating {
             "the only server must restart, and its clients fail until it has loaded its data",
         )
         .by(format!("after the apply, run `{REDIS_ROLL}`")),
+        // The strategy is the user's choice for every release, so it must not stop them all at the gate.
+        (false, _) if subject.stops_all_pods => RiskRating::new(
+            Risk::RollingRestart,
+            "the pod template changes and the strategy is `Recreate`, so all pods stop before the new ones start",
+        ),
         (false, _) => RiskRating::new(
             Risk::RollingRestart,
             "the pod template changes, so Kubernetes replaces every pod",
