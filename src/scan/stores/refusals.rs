@@ -47,6 +47,17 @@ fn refused_parameters(store: &DataStore<'_>) -> Vec<Refusal> {
             )
         })
         .collect();
+    // The operator writes the empty value itself. A blueprint may have this parameter, because hagen moves it.
+    let libraries = store
+        .parameter("shared_preload_libraries")
+        .filter(|it| !it.value.is_empty());
+    refusals.extend(libraries.map(|it| {
+        Refusal::new(
+            it.span,
+            "the parameter `shared_preload_libraries`",
+            "list the libraries in `spec.postgresql.shared_preload_libraries` instead",
+        )
+    }));
     let Some(members) = store.members else { return refusals };
     let hints = store
         .parameter("wal_log_hints")
