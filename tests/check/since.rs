@@ -223,6 +223,21 @@ fn one_pod_of_a_new_application_is_an_info_unless_a_level_is_configured() {
 }
 
 #[test]
+fn the_slots_of_a_first_standby_are_an_info() {
+    let cluster = |name: &str, instances: u32| {
+        format!(
+            "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {{name: {name}, namespace: shop}}\n\
+             spec: {{instances: {instances}, storage: {{size: 1Gi}}}}\n"
+        )
+    };
+    let shell = commit(&[("k8s/db.yaml", &cluster("orders", 1))]);
+    shell.write("k8s/db.yaml", &cluster("orders", 3));
+    shell.run(FILES).prints("info[PG026]");
+    shell.write("k8s/new.yaml", &cluster("sales", 3));
+    shell.run(FILES).exits(1).prints("warning[PG026]");
+}
+
+#[test]
 fn cutting_a_service_to_one_pod_stops_even_under_a_new_name() {
     let shell = commit(&[("k8s/web.yaml", &application("web", 3, "1.0"))]);
     for name in ["web", "web-v2"] {

@@ -265,7 +265,7 @@ fn excuse_new_services(comparison: &RevisionComparison, runs: &mut [BlueprintRun
     let policies: Vec<_> = blueprints.map(|blueprint| blueprint.spec.policy.clone()).collect();
     let is_configured = |finding: &Diagnostic| policies.iter().any(|own| policy::sets_level(own, flags, finding));
     for run in runs {
-        comparison.excuse_new_applications(&mut run.findings, is_configured);
+        comparison.excuse_improvements(&mut run.findings, is_configured);
         load::sort(&run.loaded.document, &mut run.findings);
     }
 }

@@ -85,7 +85,7 @@ pub(super) fn check_paths(
     };
     if let Some(revision) = &revision {
         let is_configured = |finding: &Diagnostic| args.path_levels.sets_level(&results.document, flags, finding);
-        revision.excuse_new_applications(&mut results.findings, is_configured);
+        revision.excuse_improvements(&mut results.findings, is_configured);
         load::sort(&results.document, &mut results.findings);
     }
     let before = PriorFindings {

@@ -53,6 +53,11 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Both(find_unbounded_slots, find_unbounded_slots_in_files),
 };
 
+/// `--since` finds the finding about a datastore by this title.
+pub(crate) fn full_disk_title(store: &str) -> String {
+    format!("a standby that is down may fill the disk of `{}`", store.escape_debug())
+}
+
 /// The WAL that a slot may keep, if the volume cannot hold it.
 fn excessive_limit(text: &str, volume: Option<Bytes>) -> Option<Result<u64, Unlimited>> {
     match size(text, 1 << 20)? {
@@ -105,7 +110,7 @@ fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let mut finding = RULE
             .finding(
                 Place::Value(parameter_path(cluster, "max_slot_wal_keep_size")),
-                format!("a standby that is down may fill the disk of `{}`", cluster.name),
+                full_disk_title(&cluster.name),
             )
             .worse_if_higher(kept)
             .because(why)
@@ -140,13 +145,7 @@ fn find_unbounded_slots_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
         };
         let Some(place) = place else { continue };
         let mut finding = RULE
-            .finding(
-                place,
-                format!(
-                    "a standby that is down may fill the disk of `{}`",
-                    server.name().escape_debug()
-                ),
-            )
+            .finding(place, full_disk_title(&server.name()))
             .worse_if_higher(Amount::Unbounded)
             .label(if limit.is_some() {
                 "no limit"
@@ -205,17 +204,11 @@ fn find_unbounded_slots_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic
             None => return None,
         };
         Some(
-            RULE.finding(
-                place,
-                format!(
-                    "a standby that is down may fill the disk of `{}`",
-                    store.name.escape_debug()
-                ),
-            )
-            .worse_if_higher(kept)
-            .label(label)
-            .because("an inactive slot keeps all WAL until the disk is full, and the primary stops (F-PG-03)")
-            .fix(format!("set the parameter `{LIMIT}` to about a fifth of the volume")),
+            RULE.finding(place, full_disk_title(store.name))
+                .worse_if_higher(kept)
+                .label(label)
+                .because("an inactive slot keeps all WAL until the disk is full, and the primary stops (F-PG-03)")
+                .fix(format!("set the parameter `{LIMIT}` to about a fifth of the volume")),
         )
     });
 }

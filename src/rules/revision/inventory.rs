@@ -16,7 +16,15 @@ pub(crate) struct RevisionInventory {
     /// The Kubernetes objects of each hand-written file, as subjects name them.
     objects: BTreeMap<String, BTreeSet<String>>,
     workloads: BTreeSet<CountedWorkload>,
+    /// The datastores of operators with a known number of instances, by origin and subject.
+    stores: BTreeMap<(String, String), CountedStore>,
     images: Vec<BlueprintImage>,
+}
+
+#[derive(Clone)]
+struct CountedStore {
+    name: String,
+    has_standby: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,7 +48,19 @@ impl RevisionInventory {
     /// Adds hand-written files, or the output of the named build.
     pub(crate) fn add_files(&mut self, files: &FileSet, build: Option<&str>) {
         let file_name = |file: u32| files.sources.get(file as usize).map_or("", |source| &source.name);
-        for workload in &View::hand_written(files).workloads().all {
+        let view = View::hand_written(files);
+        for store in view.stores() {
+            if let Some((object, members)) = store.object.zip(store.members) {
+                let origin = build.unwrap_or_else(|| file_name(object.node.span.file));
+                let counted = CountedStore {
+                    name: store.name.to_owned(),
+                    has_standby: members.value > 1,
+                };
+                self.stores
+                    .insert((origin.to_owned(), object_name(object.node)), counted);
+            }
+        }
+        for workload in &view.workloads().all {
             let object = workload.object;
             self.workloads.insert(CountedWorkload {
                 name: object_label(object),
@@ -109,6 +129,13 @@ impl RevisionInventory {
             .filter(|new| !lost.iter().any(|old| may_replace(new, old)))
             .map(|new| new.name.as_str())
             .collect()
+    }
+
+    /// The names of the datastores that had one instance at `former`, and have standbys now.
+    pub(super) fn newly_replicated_stores<'a>(&'a self, former: &'a Self) -> impl Iterator<Item = &'a str> {
+        let replicated = self.stores.iter().filter(|(_, store)| store.has_standby);
+        let grown = replicated.filter(|(key, _)| former.stores.get(key).is_some_and(|old| !old.has_standby));
+        grown.map(|(_, store)| store.name.as_str())
     }
 
     /// The field of an image that had a digest at `former`, and has none now.

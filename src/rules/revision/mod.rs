@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use super::kubernetes::{NO_DIGEST_TITLE, only_pod_title};
 use super::level::lower;
+use super::postgres::full_disk_title;
 use crate::diagnostics::{BaselineState, Diagnostic, Level, Place};
 use crate::document::Document;
 pub(crate) use inventory::RevisionInventory;
@@ -51,18 +52,26 @@ impl RevisionComparison {
         }
     }
 
-    /// Lowers the warning about the only pod of a new application, because no existing service gets worse by it.
-    pub(crate) fn excuse_new_applications(
+    /// Lowers the warnings that come with an improvement, because nothing that runs gets worse by them: the only pod
+    /// of a new application, and the slots of a database's first standbys.
+    pub(crate) fn excuse_improvements(
         &self,
         findings: &mut [Diagnostic],
         has_configured_level: impl Fn(&Diagnostic) -> bool,
     ) {
+        let mut excuses = BTreeMap::new();
         for name in self.now.new_applications(&self.before) {
-            let title = only_pod_title("requests", name);
-            for finding in findings.iter_mut().filter(|finding| finding.title == title) {
-                if !has_configured_level(finding) {
-                    lower(finding, Level::Info, "this change adds the application");
-                }
+            excuses.insert(only_pod_title("requests", name), "this change adds the application");
+        }
+        for name in self.now.newly_replicated_stores(&self.before) {
+            excuses.insert(full_disk_title(name), "this change adds the first standby");
+        }
+
+        for finding in findings {
+            if let Some(excuse) = excuses.get(&finding.title)
+                && !has_configured_level(finding)
+            {
+                lower(finding, Level::Info, excuse);
             }
         }
     }
