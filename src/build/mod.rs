@@ -46,6 +46,7 @@ pub(crate) mod nodes;
 mod output;
 mod overlay_trace;
 mod part;
+pub(crate) mod plain_templates;
 mod plugins;
 mod printed;
 mod program;

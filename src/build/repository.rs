@@ -256,6 +256,11 @@ impl BuildRepository {
         manifest
     }
 
+    /// Makes builds read other objects from a file than its text has.
+    pub(super) fn replace_manifest(&mut self, manifest: ManifestFile) {
+        self.manifests.insert(manifest.file, Arc::new(manifest));
+    }
+
     /// Like [`Self::manifest`], but leaves the sources alone. The spans of a file that no build has read are void.
     pub(crate) fn peek_manifest(&self, path: &Path) -> Arc<ManifestFile> {
         if let Some(known) = self.indices.get(path).and_then(|file| self.manifests.get(file)) {

@@ -11,6 +11,7 @@ use super::entry::{BuildEntry, ClusterChoice};
 use super::expanded::ExpandedEntry;
 use super::listing::{find_kustomization, is_chart_part, is_kustomization, is_yaml_or_json};
 use super::manifest::ManifestFile;
+use super::plain_templates::read_plain_template;
 use super::queue::{BuildProgress, expand_entry};
 use super::record::BuildError;
 use super::repository::{BuildRepository, directory_of};
@@ -57,6 +58,8 @@ pub(crate) struct RepositorySurvey {
     pub deployed: BTreeSet<PathBuf>,
     /// The files that only undeployed files lead to.
     pub undeployed: BTreeSet<PathBuf>,
+    /// The templates that were read without Helm. Each of them is an entry.
+    pub plain_templates: BTreeSet<PathBuf>,
 }
 
 /// The paths that the Kustomizations among the files name.
@@ -138,6 +141,8 @@ pub(crate) struct RepositorySurveyor<'a> {
     pub repository: &'a mut BuildRepository,
     runner: &'a BuildRunner,
     report_progress: &'a mut dyn FnMut(BuildProgress),
+    /// The templates to read without Helm, unless Helm renders them.
+    pub templates: &'a [&'a PathBuf],
     candidates: Vec<CandidateFile>,
     lists: ListedPaths,
     surroundings: Arc<EntrySurroundings>,
@@ -171,6 +176,7 @@ impl<'a> RepositorySurveyor<'a> {
             repository,
             runner,
             report_progress,
+            templates: &[],
             candidates,
             lists,
             surroundings,
@@ -259,15 +265,46 @@ impl<'a> RepositorySurveyor<'a> {
             inferred.insert(file.path, entry);
         }
 
+        let from_templates = self.read_templates(named.iter().chain(inferred.values()))?;
+        for path in from_templates.iter().flat_map(|entry| &entry.reached) {
+            inferred.remove(path);
+        }
+        let plain_templates = from_templates.iter().map(|entry| entry.path.clone()).collect();
+
         let mut entries = named;
-        entries.extend(inferred.into_values());
+        entries.extend(inferred.into_values().chain(from_templates));
         self.remove_unused(&mut entries, &orphans, earlier);
         let deployed: BTreeSet<PathBuf> = entries.iter().flat_map(|entry| entry.reached.clone()).collect();
         Ok(RepositorySurvey {
             entries,
             undeployed: &reached - &deployed,
             deployed,
+            plain_templates,
         })
+    }
+
+    /// Must follow all other entries, because only their outputs show which templates Helm has rendered.
+    fn read_templates<'e>(
+        &mut self,
+        entries: impl Iterator<Item = &'e SurveyedEntry>,
+    ) -> Result<Vec<SurveyedEntry>, BuildError> {
+        let outputs = entries.flat_map(|entry| &entry.expanded.outputs);
+        let printed = outputs.filter(|output| output.is_printed());
+        let rendered = BTreeSet::from_iter(printed.flat_map(|output| output.inputs.iter().copied()));
+
+        let mut read = Vec::new();
+        for path in self.templates {
+            if self.repository.is_file(path)
+                && let Some(manifest) = read_plain_template(self.repository, path)
+                && !rendered.contains(&manifest.file)
+            {
+                self.repository.replace_manifest(manifest);
+                if let Some(file) = CandidateFile::read(self.repository, self.runner, PathBuf::clone(path)) {
+                    read.push(self.read_candidate(&file)?);
+                }
+            }
+        }
+        Ok(read)
     }
 
     /// Removes the inferred entries that are `orphans`, that an ApplicationSet excludes, or that a Kustomization above

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::files::ChangedFiles;
 use super::request::SidesBuild;
 use crate::build::listing::is_chart;
+use crate::build::plain_templates::{list_deployer_templates, read_plain_template};
 use crate::build::repository::display_name;
 use crate::build::survey::{RepositorySurvey, RepositorySurveyor, SurveyedEntry};
 use crate::build::{BuildEntry, BuildOutput, BuildProgress, BuildRepository, BuildRunner, ChartDirectory};
@@ -125,8 +126,10 @@ pub(super) fn read_revisions(
     }
     let named = options.map(|options| list_named_entries(files, options, &repository));
     let named = named.unwrap_or_default();
+    let templates = list_plain_templates(files, &mut repository);
 
     let mut surveyor = RepositorySurveyor::new(&mut repository, runner, files.selected.iter(), report_progress);
+    surveyor.templates = &templates;
     let mut old_named = Vec::new();
     let mut reads = Vec::new();
     // An entry that the change repairs has no old form, so its files are read like those outside of all entries.
@@ -148,6 +151,7 @@ pub(super) fn read_revisions(
 
     let mut repository = old.repository.open_checkout();
     let mut surveyor = RepositorySurveyor::new(&mut repository, runner, files.selected.iter(), report_progress);
+    surveyor.templates = &templates;
     let mut new_named = Vec::new();
     let mut reads = Vec::new();
     for entry in &named {
@@ -170,6 +174,17 @@ pub(super) fn read_revisions(
     let survey = surveyor.finish(reads, Some(&old.survey))?;
     let new = DeployedSide::new(repository, survey, &new_named);
     Ok([old, new].map(Rc::new))
+}
+
+/// A template that only one revision can read would make its objects look added or removed.
+fn list_plain_templates<'a>(files: &'a ChangedFiles<'_>, old: &mut BuildRepository) -> Vec<&'a PathBuf> {
+    let mut new = old.open_checkout();
+    let mut templates = list_deployer_templates([old, &new], files.selected.iter());
+    let is_readable = |revision: &mut BuildRepository, path: &Path| {
+        !revision.is_file(path) || read_plain_template(revision, path).is_some()
+    };
+    templates.retain(|path| is_readable(old, path) && is_readable(&mut new, path));
+    templates
 }
 
 fn list_named_entries(files: &ChangedFiles<'_>, options: &SidesBuild<'_>, old: &BuildRepository) -> Vec<NamedEntry> {

@@ -65,7 +65,8 @@ pub(super) fn describe_file(
         return None;
     }
 
-    if is_chart_part(repository, path) && !is_deployed {
+    // A deployer may give a chart other values than the defaults with which a plain template was read.
+    if is_chart_part(repository, path) && !is_deployed || survey.plain_templates.contains(path) {
         return Some(describe_chart_file(runs_programs));
     }
     if has_extension(path, &["tf", "tfvars", "tofu", "hcl"]) || file_name(path).ends_with(".tf.json") {
