@@ -18,6 +18,7 @@ use crate::render::{ArtifactKind, ArtifactSet};
 /// A larger first number of a tag is a year or counts builds.
 const MAX_MAJOR_VERSION: u32 = 99;
 
+pub(super) const NO_ALERT: &str = "no alert is left, so nobody is told of a failure";
 pub(super) const OTHER_STORE: &str =
     "the pods are pointed at another datastore, and hagen cannot tell whether it contains the same data";
 
@@ -36,8 +37,8 @@ pub(super) fn rate_lasting_effects(
     });
     for difference in differences {
         if !has_alerts && are_rendered && difference.what == ChangeKind::Left && difference.is_alert_rules() {
-            let rating = RiskRating::new(Risk::Outage, "no alert is left, so nobody is told of a failure")
-                .by("keep `monitoring`, or put other alerts in place first");
+            let rating =
+                RiskRating::new(Risk::Outage, NO_ALERT).by("keep `monitoring`, or put other alerts in place first");
             difference
                 .changes
                 .iter_mut()

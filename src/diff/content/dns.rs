@@ -9,7 +9,7 @@ use super::syntax::{group_by_name, parse_json};
 use crate::diff::{Risk, RiskRating};
 
 /// A batch, with its changes as `records` by name, type and set identifier.
-pub(super) fn parse_batch(text: &str) -> Option<Value> {
+pub(crate) fn parse_batch(text: &str) -> Option<Value> {
     let mut batch = parse_json(text)?;
     let name = |change: &Value| {
         let identifier = change["ResourceRecordSet"]["SetIdentifier"]
@@ -30,17 +30,17 @@ fn question(change: &Value) -> Option<String> {
 
 /// The names and types that a batch answers.
 pub(super) fn batch_questions(text: &str) -> Vec<String> {
-    let batch = parse_batch(text).unwrap_or_default();
-    batch["records"]
-        .as_object()
-        .into_iter()
-        .flat_map(|records| records.values())
-        .filter_map(question)
-        .collect()
+    list_questions(&parse_batch(text).unwrap_or_default()).collect()
+}
+
+/// The same for a batch that [`parse_batch`] has read.
+pub(crate) fn list_questions(batch: &Value) -> impl Iterator<Item = String> {
+    let records = batch["records"].as_object().into_iter();
+    records.flat_map(|records| records.values()).filter_map(question)
 }
 
 /// `answered` holds the questions of all old batches.
-pub(super) fn rate_batch(edit: &SettingEdit<'_>, answered: &BTreeSet<String>) -> Option<RiskRating> {
+pub(crate) fn rate_batch(edit: &SettingEdit<'_>, answered: &BTreeSet<String>) -> Option<RiskRating> {
     Some(match edit.path {
         ["ChangeBatch", "Comment"] => RiskRating::new(Risk::Metadata, "only the comment of the batch changes"),
         ["HostedZoneId"] => RiskRating::new(
@@ -75,7 +75,7 @@ pub(super) fn rate_zone_file(edit: &SettingEdit<'_>) -> RiskRating {
     }
 }
 
-pub(super) fn rate_check(edit: &SettingEdit<'_>) -> Option<RiskRating> {
+pub(crate) fn rate_check(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     match edit.path {
         ["CallerReference"] => Some(RiskRating::new(
             Risk::DnsVisible,

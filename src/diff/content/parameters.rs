@@ -57,10 +57,10 @@ pub(crate) fn rate_parameter(
     }
     match name {
         "archive_mode" | "archive_command" | "archive_library" if after.is_none() => loss(NO_ARCHIVE),
-        "archive_command" | "archive_library" if before.is_some() => loss(
-            "the deployed and the rendered value archive WAL differently: a restore cannot pass a gap in the archive",
-        )
-        .by("check that archiving works afterwards, and take a full backup"),
+        "archive_command" | "archive_library" if before.is_some() => {
+            loss("the old and the new value archive WAL differently: a restore cannot pass a gap in the archive")
+                .by("check that archiving works afterwards, and take a full backup")
+        }
         "archive_timeout" if archive_delay(after) > archive_delay(before) => {
             loss("WAL is archived later, so a restore loses more of the last commits")
         }

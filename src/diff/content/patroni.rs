@@ -12,7 +12,7 @@ const TIMING: &str = "ttl loop_wait retry_timeout primary_start_timeout primary_
 
 pub(crate) const MAJOR_UPGRADE: &str = "keep the major version, or follow \"Major versions\" in docs/patroni.md";
 
-pub(super) fn parse_config(text: &str) -> Option<Value> {
+pub(crate) fn parse_config(text: &str) -> Option<Value> {
     parse_yaml(text).map(without_nulls)
 }
 
@@ -26,7 +26,7 @@ pub(crate) fn without_nulls(config: Value) -> Value {
         .collect()
 }
 
-pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
+pub(crate) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let reload =
         || RiskRating::new(Risk::Reload, "Patroni applies the change without a restart").by("run `patronictl reload`");
     Some(match edit.path {

@@ -14,8 +14,10 @@ use crate::diff::{Risk, RiskRating};
 use crate::knowledge::backup_timing::BackupTiming;
 use crate::knowledge::catalog::rows::BackupRow;
 use crate::knowledge::image::image_program;
+use crate::knowledge::keys::has_word;
 use crate::knowledge::units::Duration;
 use crate::kubernetes::backup_clues::BackupClues;
+use crate::kubernetes::data_hints::lasting_sections;
 use crate::kubernetes::fields::RowFields;
 use crate::kubernetes::retention::read_retention;
 use crate::kubernetes::tree::ObjectTree;
@@ -24,6 +26,8 @@ use crate::scan::containers::ContainerView;
 
 /// A job with one of these words in its name looks after backups, but takes none.
 const UPKEEP_WORDS: &str = "alert check cleaner cleanup exporter maintenance monitor prune report unlock verify";
+
+const SCHEDULE_WORDS: &str = "cron expression frequency schedule";
 
 /// An active schedule or destination of backups.
 #[derive(Default)]
@@ -68,6 +72,19 @@ fn texts_of<'a>(values: impl IntoIterator<Item = &'a Value>) -> BTreeSet<String>
         None => value.to_string(),
     });
     texts.filter(|text| !["", "*", "{}"].contains(&text.as_str())).collect()
+}
+
+/// A kind that is named after backups may have its schedule at any depth, as in `creation.schedule.cron.expression`.
+fn find_schedule(object: &Value) -> Option<&Value> {
+    let spec = &object["spec"];
+    let usual = [&spec["schedule"], &spec["schedules"][0]]
+        .into_iter()
+        .find(|it| it.is_set());
+    if usual.is_some() || !has_word(object.text("kind"), "backup snapshot") {
+        return usual;
+    }
+    let mut fields = lasting_sections(spec).into_iter().flat_map(ObjectTree::entries);
+    fields.find_map(|(key, value)| (value.is_string() && has_word(key, SCHEDULE_WORDS)).then_some(value))
 }
 
 impl ComparedBackup {
@@ -119,11 +136,10 @@ impl ComparedBackup {
 
         // CronJobs, CronWorkflows and the schedules of most backup tools share these fields.
         let spec = &object["spec"];
-        let schedule = spec.get("schedule").unwrap_or(&spec["schedules"][0]);
-        let is_active = schedule.is_set() && spec["suspend"] != true && spec["paused"] != true;
-        if !is_active {
+        let is_active = spec["suspend"] != true && spec["paused"] != true && spec["enabled"] != false;
+        let Some(schedule) = find_schedule(object).filter(|_| is_active) else {
             return Vec::new();
-        }
+        };
         Vec::from_iter(Self::on_schedule(object, schedule).and_then(|backup| backup.with_job(object, side)))
     }
 
@@ -230,7 +246,7 @@ impl BackupLoss {
         let Some(row) = row else {
             return match self {
                 Self::Nearer | Self::ShorterRetention => vec!["command", "args", "volumes"],
-                _ => vec!["suspend", "paused", "schedule", "schedules"],
+                _ => vec!["suspend", "paused", "enabled", "schedule", "schedules"],
             };
         };
         match self {

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::needs::programs::find_operated_group;
 use super::sides::UnrenderedChart;
 use super::value_paths::{child_path, child_values, last_name, parent_path, path_prefixes, value_at};
 use crate::diff::Step;
@@ -91,7 +92,8 @@ fn engine_name(chart: &str) -> &str {
 }
 
 fn is_database_chart(name: &str) -> bool {
-    is_engine_name(engine_name(name)) && !chart_engine(name).is_some_and(|engine| engine.runs_in_memory)
+    let runs_in_memory = chart_engine(name).is_some_and(|engine| engine.runs_in_memory);
+    is_engine_name(engine_name(name)) && !runs_in_memory || find_operated_group(name).is_some()
 }
 
 /// The data that the values show. Whatever is turned off is left out.
@@ -110,6 +112,13 @@ impl<'a> ChartData<'a> {
         data.visit(&[], &chart.values);
         if is_database_chart(&chart.name) {
             data.databases.push(Vec::new());
+        }
+        // A local chart may only wrap the chart of a database, and say nothing about it in its values.
+        for dependency in chart.packages.iter().skip(1).filter(|it| is_database_chart(&it.name)) {
+            let path = vec![Step::Key(dependency.name.clone())];
+            if find_off_switch(&chart.values, &path).is_none() && !data.databases.contains(&path) {
+                data.databases.push(path);
+            }
         }
 
         // The chart of a database runs a StatefulSet, and makes its claim template from `persistence`.
@@ -157,6 +166,11 @@ impl<'a> ChartData<'a> {
 
     pub(super) fn has_volume_below(&self, path: &[Step]) -> bool {
         self.volumes.iter().any(|volume| volume.path.starts_with(path))
+    }
+
+    /// Whether the chart or the subchart at a path has a PVC, by its values or by default.
+    pub(super) fn has_storage(&self, path: &[Step]) -> bool {
+        self.has_volume_below(path) || self.default_databases().any(|database| database == path)
     }
 
     /// The databases whose values say nothing about storage. Their charts create a PVC by default.

@@ -6,8 +6,9 @@ use super::chart_data::{
     ACCESS_KEYS, CLAIM_KEYS, CLASS_KEYS, ChartData, ChartVolume, ChartVolumeKind, SIZE_KEYS, chart_engine,
     find_off_switch, find_setting, format_values_path,
 };
+use super::configs::ConfigVersions;
 use super::fields::LocatedChange;
-use super::settings::describe_weaker_backup;
+use super::settings::{describe_lost_instances, describe_weaker_backup};
 use super::sides::{ManifestLine, UnrenderedChart};
 use super::value_paths::{changed_leaves, child_path, is_same_value, last_name, parent_path, path_prefixes, value_at};
 use super::versions::major_change;
@@ -142,8 +143,7 @@ impl<'a> ValuesComparison<'a> {
     fn check_databases(&self) -> Vec<ValuesHazard> {
         let mut hazards = Vec::new();
         for path in &self.old_data.databases {
-            let has_data =
-                self.old_data.has_volume_below(path) || self.old_data.default_databases().any(|it| it == path);
+            let has_data = self.old_data.has_storage(path);
             let switch = child_path(path, "enabled");
             let is_off = find_off_switch(&self.new.values, path).is_some()
                 || self.before(&switch).is_set() && self.after(&switch).is_null();
@@ -218,6 +218,9 @@ impl<'a> ValuesComparison<'a> {
             .check_image(path)
             .or_else(|| self.check_full_name(path))
             .or_else(|| self.check_standbys(path))
+            .or_else(|| self.check_instances(path))
+            .or_else(|| self.check_named_claim(path))
+            .or_else(|| self.check_config_text(path))
             .or_else(|| self.check_backup_setting(path))
             .or_else(|| self.ends_backup(path).then(|| "a backup is turned off".to_owned()))
             .or_else(|| self.changes_store(path).then(|| OTHER_STORE.to_owned()))?;
@@ -234,9 +237,7 @@ impl<'a> ValuesComparison<'a> {
         let major = major_change(&read_image(self.old, image)?, &read_image(self.new, image)?)?;
         let subchart = path_prefixes(image).find(|prefix| self.old_data.databases.iter().any(|it| it == prefix));
         let scope = subchart.unwrap_or_default();
-        let has_storage =
-            self.old_data.has_volume_below(scope) || self.old_data.default_databases().any(|it| it == scope);
-        (has_storage && !is_tool(&self.old.values, image)).then(|| {
+        (self.old_data.has_storage(scope) && !is_tool(&self.old.values, image)).then(|| {
             format!(
                 "{} goes from version {} to {}, and may be unable to read the data on its volume",
                 major.engine, major.before, major.after
@@ -285,6 +286,28 @@ impl<'a> ValuesComparison<'a> {
             _ => false,
         };
         loses_last.then(|| "the database loses its last standby".to_owned())
+    }
+
+    fn check_instances(&self, path: &[Step]) -> Option<String> {
+        let mut databases = self.old_data.databases.iter();
+        databases.find(|database| path.starts_with(database) && self.old_data.has_storage(database))?;
+        describe_lost_instances(&map_keys(path), self.before(path), self.after(path)).map(str::to_owned)
+    }
+
+    /// Finds the PVCs that are no volume of [`ChartData`], such as that in `existingClaim.dataClaim`.
+    fn check_named_claim(&self, path: &[Step]) -> Option<String> {
+        let claim = self.before(path).as_str().filter(|name| !name.is_empty())?;
+        let is_known = lists_word(CLAIM_KEYS, last_name(path));
+        let mut others = self.leaves.iter().filter(|other| names_existing_claim(other));
+        (!is_known && names_existing_claim(path) && !others.any(|other| self.after(other) == claim))
+            .then(|| "the pods no longer mount the PVC that has their data".to_owned())
+    }
+
+    /// Rates a value that contains a whole configuration file.
+    fn check_config_text(&self, path: &[Step]) -> Option<String> {
+        let config = ConfigVersions::from_field(last_name(path), self.before(path), self.after(path))?;
+        let is_cache = self.old_data.volumes.is_empty() && !self.old_data.turned_off.is_empty();
+        Some(config.find_hazard().filter(|_| !is_cache)?.why.into_owned())
     }
 
     fn check_backup_setting(&self, path: &[Step]) -> Option<String> {
@@ -347,6 +370,13 @@ impl<'a> ValuesComparison<'a> {
             && !after.is_empty()
             && points_at_other_store(&name, &before, &after, self.namespace)
     }
+}
+
+/// Whether the last key or the one above it is like `existingClaim` or `existingPVC`.
+fn names_existing_claim(path: &[Step]) -> bool {
+    let keys = [last_name(path), last_name(parent_path(path))];
+    keys.iter()
+        .any(|key| has_word(key, "existing") && has_word(key, "claim claims pvc"))
 }
 
 fn is_same_volume(old: &ChartVolume<'_>, new: &ChartVolume<'_>) -> bool {

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::backups::{AddedBackups, ComparedBackup};
 use super::fields::ObjectHazard;
 use super::index::{IndexedSide, core_id};
+use super::needs::RemainingNeeds;
 use super::roles::DataRole;
 use super::sides::ManifestEnvironment;
 use crate::kubernetes::tree::ObjectTree;
@@ -17,8 +18,10 @@ pub(super) struct IndexedEnvironment<'a> {
     pub old: IndexedSide<'a>,
     pub new: IndexedSide<'a>,
     added_backups: AddedBackups<'a>,
-    /// Most changes never ask for it.
+    // Most changes never ask for these.
     held_data: OnceCell<BTreeMap<ObjectId, String>>,
+    needs: OnceCell<RemainingNeeds<'a>>,
+    pub keeps_alerts: OnceCell<bool>,
 }
 
 impl<'a> IndexedEnvironment<'a> {
@@ -30,7 +33,13 @@ impl<'a> IndexedEnvironment<'a> {
             old,
             new,
             held_data: OnceCell::new(),
+            needs: OnceCell::new(),
+            keeps_alerts: OnceCell::new(),
         }
+    }
+
+    pub(super) fn needs(&self) -> &RemainingNeeds<'a> {
+        self.needs.get_or_init(|| RemainingNeeds::find(&self.old, &self.new))
     }
 
     /// `new` is null if the object is removed.

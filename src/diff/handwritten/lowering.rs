@@ -1,7 +1,7 @@
 //! Lowers the ratings that were made for rendered output, so that routine changes to hand-written objects pass.
 
 use super::kinds::is_cloudnative_cluster;
-use super::pruning::is_forced;
+use super::replacement::is_forced;
 use super::sides::ManifestObject;
 use crate::diff::{Risk, RiskRating};
 use crate::kubernetes::tree::ObjectTree;

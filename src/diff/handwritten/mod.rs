@@ -2,10 +2,16 @@
 //!
 //! The fields of an object are compared and rated as those of rendered output are. `lowering` then lets all but a few
 //! of those ratings pass, and `hazards` raises what endangers data. `removal` rates the objects that leave the files.
+//! An object that does not change can still be lost through the objects around it: `ownership` and `replacement` compare
+//! its deployers, and `needs` what it depends on.
 
+mod alerts;
 mod backups;
 mod chart_data;
 mod chart_values;
+mod chart_versions;
+pub(crate) mod config_files;
+mod configs;
 mod environment;
 mod fields;
 mod hazards;
@@ -13,11 +19,14 @@ mod index;
 mod kinds;
 pub(crate) mod locate;
 mod lowering;
+mod needs;
 mod objects;
+mod ownership;
 mod pods;
 mod pruning;
 mod releases;
 mod removal;
+mod replacement;
 mod roles;
 mod settings;
 pub(crate) mod sides;
@@ -31,6 +40,7 @@ use serde_json::Value;
 use super::kubernetes::{rate_creation, whole_change};
 use super::renames::merge_renames;
 use super::{ChangeKind, Comparison, Difference, RiskRating};
+use config_files::ConfigFile;
 use environment::IndexedEnvironment;
 use fields::LocatedChange;
 use index::object_name;
@@ -146,6 +156,10 @@ pub(crate) fn compare_sides(sides: &ManifestSides) -> ManifestComparison {
             difference.region.clone_from(&environment.name);
             all.comparison.differences.push(difference);
         }
+    }
+    for (difference, line) in sides.config_files.iter().filter_map(ConfigFile::to_difference) {
+        all.comparison.differences.push(difference);
+        all.lines.push(line);
     }
     all
 }

@@ -2,11 +2,15 @@
 
 use std::rc::Rc;
 
+use super::configs::{ConfigFormat, ConfigVersions};
 use super::environment::IndexedEnvironment;
 use super::fields::{LocatedChange, ObjectHazard};
-use super::hazards::{find_hazards, rate_other_deployer};
+use super::hazards::find_hazards;
 use super::lowering::lower_rating;
+use super::ownership::{find_broken_ownership, find_reinstalled_release};
+use super::pods::is_mounted_only_by_caches;
 use super::releases::{compare_charts, is_values_field};
+use super::replacement::{find_forced_data, raise_refusable_fields};
 use super::settings::{describe_weaker_backup, turns_backup_off};
 use super::sides::ManifestObject;
 use crate::diff::kubernetes::{ComparedObjects, FieldChange, compare_handwritten, whole_change};
@@ -22,14 +26,18 @@ pub(super) fn compare_versions(
     new: &ManifestObject,
 ) -> Vec<LocatedChange> {
     let mut fields = Vec::new();
-    if !Rc::ptr_eq(&old.value, &new.value) && old.value != new.value {
+    let is_edited = !Rc::ptr_eq(&old.value, &new.value) && old.value != new.value;
+    if is_edited {
         fields = compare_fields(environment, old, new);
         for hazard in find_hazards(environment, old, new) {
             raise_fields(&mut fields, hazard);
         }
+        raise_refusable_fields(old, new, &mut fields);
     }
-    if let Some(rating) = rate_other_deployer(environment, old, new) {
-        raise_fields(&mut fields, ObjectHazard::new(&[], rating));
+    if is_edited || !has_same_surroundings(old, new) {
+        for hazard in find_indirect_hazards(environment, old, new) {
+            raise_fields(&mut fields, hazard);
+        }
     }
 
     // The values of a chart may lie in other files, so they can change while the object does not.
@@ -40,6 +48,36 @@ pub(super) fn compare_versions(
         changes.push(LocatedChange { change, line });
     }
     changes
+}
+
+/// A quick test for nearly all objects: neither their deployers nor what they install have changed.
+fn has_same_surroundings(old: &ManifestObject, new: &ManifestObject) -> bool {
+    let mut charts = old.charts.iter().zip(&new.charts);
+    let has_same_contents = old.chart_names == new.chart_names
+        && old.remote_resources == new.remote_resources
+        && charts.all(|(before, after)| before.values == after.values);
+    let mut deployers = old.deployers().zip(new.deployers());
+    has_same_contents && old.has_owners_of(new) && deployers.all(|(before, after)| is_same_deployer(before, after))
+}
+
+fn is_same_deployer(old: &ManifestObject, new: &ManifestObject) -> bool {
+    Rc::ptr_eq(&old.value, &new.value) && old.chart_names == new.chart_names
+}
+
+/// The hazards that need no change of the object itself.
+fn find_indirect_hazards(
+    environment: &IndexedEnvironment<'_>,
+    old: &ManifestObject,
+    new: &ManifestObject,
+) -> impl Iterator<Item = ObjectHazard> {
+    let lost_provider = environment.rate_lost_provider(old, Some(new));
+    let hazards = [
+        find_broken_ownership(environment, old, new),
+        find_reinstalled_release(environment, old, new),
+        find_forced_data(environment, old, new),
+        lost_provider.map(|rating| ObjectHazard::new(&[], rating)),
+    ];
+    hazards.into_iter().flatten()
 }
 
 fn compare_fields(
@@ -59,18 +97,38 @@ fn compare_fields(
     }
     for field in &mut fields {
         field.change.graded = rate_variable(new, field)
+            .or_else(|| rate_config_text(environment, new, field))
             .unwrap_or_else(|| lower_rating(new, &map_keys(&field.steps), field.change.graded.clone()));
     }
     fields
 }
 
+/// The name of the variable or of the ConfigMap's entry whose value changes.
+fn entry_name<'a>(object: &ManifestObject, field: &'a FieldChange) -> Option<&'a str> {
+    match &field.steps[..] {
+        [Step::Key(section), Step::Key(name)] if section == "data" && object.value["kind"] == "ConfigMap" => Some(name),
+        [.., Step::Key(list), Step::Item(name), Step::Key(key)] if list == "env" && key == "value" => Some(name),
+        _ => None,
+    }
+}
+
+/// Rates an entry or a variable that contains a whole configuration file.
+fn rate_config_text(
+    environment: &IndexedEnvironment<'_>,
+    object: &ManifestObject,
+    field: &FieldChange,
+) -> Option<RiskRating> {
+    let before = field.change.before.as_ref()?;
+    let after = field.change.after.as_ref()?;
+    let config = ConfigVersions::from_field(entry_name(object, field)?, before, after)?;
+    let rating = config.find_hazard()?;
+    let is_cache = config.format == ConfigFormat::Redis && is_mounted_only_by_caches(&environment.old, &object.value);
+    (!is_cache).then_some(rating)
+}
+
 /// Both values must be written out, because moving an address into a Secret is routine.
 fn rate_variable(object: &ManifestObject, field: &FieldChange) -> Option<RiskRating> {
-    let variable = match &field.steps[..] {
-        [Step::Key(section), Step::Key(name)] if section == "data" && object.value["kind"] == "ConfigMap" => name,
-        [.., Step::Key(list), Step::Item(name), Step::Key(key)] if list == "env" && key == "value" => name,
-        _ => return None,
-    };
+    let variable = entry_name(object, field)?;
     let before = field
         .change
         .before

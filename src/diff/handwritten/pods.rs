@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::index::IndexedSide;
 use crate::knowledge::engines::KnownEngine;
 use crate::kubernetes::kinds::{WORKLOADS, group_and_kind, template_path};
 use crate::kubernetes::tree::ObjectTree;
-use crate::scan::containers::{WorkloadPod, command_line, is_within};
+use crate::scan::containers::{ConfigReference, WorkloadPod, command_line, is_within};
 
 pub(super) fn read_pod(object: &Value) -> Option<WorkloadPod<'_, Value>> {
     let kind = object.text("kind");
@@ -26,7 +27,7 @@ pub(super) fn read_lasting_pod(object: &Value) -> Option<WorkloadPod<'_, Value>>
 }
 
 /// The name of the PVC or of the PVC template behind a volume.
-fn claim_name<'a>(pod: &WorkloadPod<'a, Value>, volume: &str) -> Option<&'a str> {
+pub(super) fn claim_name<'a>(pod: &WorkloadPod<'a, Value>, volume: &str) -> Option<&'a str> {
     let source = pod.volume(volume);
     let template = source.at("metadata.name").as_str();
     template.or(source.at("persistentVolumeClaim.claimName").as_str())
@@ -46,6 +47,21 @@ pub(super) fn mounted_claims<'a>(pod: &WorkloadPod<'a, Value>, needs_writer: boo
         }
     }
     claims
+}
+
+/// Whether the files show the pods that mount a ConfigMap, and none of them has a lasting volume.
+pub(super) fn is_mounted_only_by_caches(side: &IndexedSide<'_>, config_map: &Value) -> bool {
+    let name = config_map.text("metadata.name");
+    let namespace = config_map.text("metadata.namespace");
+    let workloads = WORKLOADS.iter().flat_map(|(_, kind)| side.of_kind(kind, namespace));
+    let pods = workloads.filter_map(|workload| read_lasting_pod(workload));
+    let readers = Vec::from_iter(pods.filter(|pod| mounts_config_map(pod, name)));
+    !readers.is_empty() && readers.iter().all(|pod| pod.lasting_volumes().next().is_none())
+}
+
+fn mounts_config_map(pod: &WorkloadPod<'_, Value>, name: &str) -> bool {
+    let mut references = pod.spec["volumes"].items().iter().flat_map(ConfigReference::in_volume);
+    references.any(|reference| reference.kind == "ConfigMap" && reference.name == name)
 }
 
 /// A container that runs a known engine on a volume that outlives the pod.

@@ -11,6 +11,8 @@ use crate::diff::kubernetes::{ARGO_OPTIONS, FLUX_PRUNE};
 use crate::kubernetes::deployers::DeployerType;
 use crate::kubernetes::tree::ObjectTree;
 
+const FLUX_APPLY: &str = "kustomize.toolkit.fluxcd.io/ssa";
+const FLUX_RECONCILE: &str = "kustomize.toolkit.fluxcd.io/reconcile";
 const HELM_POLICY: &str = "helm.sh/resource-policy";
 const ARGO_FINALIZER: &str = "resources-finalizer.argocd.argoproj.io";
 
@@ -20,23 +22,21 @@ pub(super) fn has_flux_setting(object: &Value, name: &str, value: &str) -> bool 
     places.iter().any(|written| written.eq_ignore_ascii_case(value))
 }
 
-fn has_argo_option(object: &Value, option: &str) -> bool {
-    let options = object.at("metadata.annotations")[ARGO_OPTIONS].text("");
-    options.split(',').any(|written| written.trim() == option)
+/// Whether Flux only creates the object, and applies no change to it.
+pub(super) fn is_only_created(object: &Value) -> bool {
+    has_flux_setting(object, FLUX_APPLY, "IfNotPresent")
 }
 
-pub(super) fn deployer_type(object: &ManifestObject) -> Option<DeployerType> {
+/// The value of a sync option such as `Prune`. The annotation of an object overrides the option of its Application.
+pub(super) fn find_argo_option<'a>(object: &'a Value, application: &'a Value, name: &str) -> Option<&'a str> {
+    let own = object.at("metadata.annotations")[ARGO_OPTIONS].text("").split(',');
+    let inherited = application.at("spec.syncPolicy.syncOptions").items().iter();
+    let mut options = own.chain(inherited.map(|option| option.text("")));
+    options.find_map(|option| option.trim().strip_prefix(name)?.strip_prefix('='))
+}
+
+fn deployer_type(object: &ManifestObject) -> Option<DeployerType> {
     DeployerType::of(&*object.deployer.as_ref()?.value)
-}
-
-/// Whether the deployer deletes and recreates the object if the API server refuses a change.
-pub(super) fn is_forced(object: &ManifestObject) -> bool {
-    let deployer = object.deployer.as_ref().map_or(&Value::Null, |it| &it.value["spec"]);
-    let mut options = deployer.at("syncPolicy.syncOptions").items().iter();
-    has_flux_setting(&object.value, "kustomize.toolkit.fluxcd.io/force", "enabled")
-        || has_argo_option(&object.value, "Force=true")
-        || deployer["force"] == true
-        || options.any(|option| option == "Force=true")
 }
 
 /// A label or an annotation that keeps its object in the cluster.
@@ -66,8 +66,8 @@ impl PruneGuard {
     pub(super) fn is_on(self, object: &Value) -> bool {
         match self {
             Self::Flux => has_flux_setting(object, FLUX_PRUNE, "disabled"),
-            Self::ArgoPrune => has_argo_option(object, "Prune=false"),
-            Self::ArgoDelete => has_argo_option(object, "Delete=false"),
+            Self::ArgoPrune => find_argo_option(object, &Value::Null, "Prune") == Some("false"),
+            Self::ArgoDelete => find_argo_option(object, &Value::Null, "Delete") == Some("false"),
             Self::Helm => object.at("metadata.annotations")[HELM_POLICY] == "keep",
         }
     }
@@ -92,32 +92,110 @@ impl PruneGuard {
     }
 }
 
-/// The setting with which a deployer leaves its objects behind when it is deleted.
-pub(super) fn orphaning_setting(deployer: &ManifestObject) -> Option<&'static str> {
-    let value = &*deployer.value;
+/// The setting with which a deployer keeps the objects that leave its files.
+pub(super) fn guard_against_pruning(deployer: &Value) -> Option<&'static str> {
+    if deployer["spec"]["prune"] == false {
+        return Some("`prune: false`");
+    }
+    // Argo CD has obeyed the options `Prune` and `Delete` of an Application since 3.4.
+    (find_argo_option(&Value::Null, deployer, "Prune") == Some("false")).then_some("`Prune=false`")
+}
+
+/// The setting that somebody has chosen so that a deleted object leaves behind what it has created.
+pub(super) fn orphaning_guard(object: &Value) -> Option<&'static str> {
+    let policy = object.text("spec.deletionPolicy");
+    match DeployerType::of(object) {
+        _ if policy == "Orphan" => Some("`deletionPolicy: Orphan`"),
+        Some(DeployerType::Kustomization) => {
+            guard_against_pruning(object).filter(|_| matches!(policy, "" | "MirrorPrune"))
+        }
+        Some(DeployerType::Application) => {
+            (find_argo_option(&Value::Null, object, "Delete") == Some("false")).then_some("`Delete=false`")
+        }
+        Some(DeployerType::ApplicationSet) => {
+            let preserves = *object.at("spec.syncPolicy.preserveResourcesOnDeletion") == true;
+            preserves.then_some("`preserveResourcesOnDeletion`")
+        }
+        Some(DeployerType::HelmRelease | DeployerType::ResourceSet) => None,
+        None => guard_of_cloud_resource(object),
+    }
+}
+
+/// The settings of Crossplane, Config Connector, and the controllers of AWS and Azure.
+fn guard_of_cloud_resource(object: &Value) -> Option<&'static str> {
+    const ANNOTATIONS: [(&str, &str); 3] = [
+        ("cnrm.cloud.google.com/deletion-policy", "abandon"),
+        ("services.k8s.aws/deletion-policy", "retain"),
+        ("serviceoperator.azure.com/reconcile-policy", "detach-on-delete"),
+    ];
+    let annotations = object.at("metadata.annotations");
+    if ANNOTATIONS.iter().any(|(key, value)| annotations[key] == *value) {
+        return Some("a deletion policy in its annotations");
+    }
+    let policies = object.at("spec.managementPolicies").items();
+    let may_delete = policies.is_empty() || policies.iter().any(|policy| policy == "*" || policy == "Delete");
+    (!may_delete).then_some("`managementPolicies` that forbid a deletion")
+}
+
+/// Why a deleted object leaves behind what it has created. Unlike a guard, the cause may serve another purpose.
+pub(super) fn orphaning_setting(object: &ManifestObject) -> Option<&'static str> {
+    let value = &*object.value;
+    if let Some(guard) = orphaning_guard(value) {
+        return Some(guard);
+    }
     match DeployerType::of(value)? {
-        DeployerType::Kustomization => match value.text("spec.deletionPolicy") {
-            "Orphan" => Some("`deletionPolicy: Orphan`"),
-            "" | "MirrorPrune" if value["spec"]["prune"] == false => Some("`prune: false`"),
-            _ => None,
-        },
+        DeployerType::Kustomization | DeployerType::HelmRelease => {
+            (value["spec"]["suspend"] == true).then_some("`suspend: true`")
+        }
         DeployerType::Application => {
             let mut finalizers = value.at("metadata.finalizers").items().iter();
             if finalizers.any(|name| name.text("").starts_with(ARGO_FINALIZER)) {
                 return None;
             }
             // An ApplicationSet adds the finalizer to its Applications, unless it is told to preserve their objects.
-            match deployer.deployer.as_deref() {
+            match object.deployer.as_deref() {
                 Some(set) if set.value["kind"] == "ApplicationSet" => orphaning_setting(set),
                 _ => Some("no finalizer"),
             }
         }
-        DeployerType::ApplicationSet => {
-            let preserves = *value.at("spec.syncPolicy.preserveResourcesOnDeletion") == true;
-            preserves.then_some("`preserveResourcesOnDeletion`")
-        }
-        DeployerType::HelmRelease | DeployerType::ResourceSet => None,
+        DeployerType::ApplicationSet | DeployerType::ResourceSet => None,
     }
+}
+
+/// Whether Flux applies no change to an object. A guard that was added to its file may then be missing in the cluster.
+///
+/// The settings that stop the changes are no guards themselves, because they do not reach the cluster either.
+fn is_frozen_by_flux(object: &ManifestObject) -> bool {
+    let deployer = object.deployer.as_ref().map_or(&Value::Null, |it| &it.value);
+    let is_skipped = has_flux_setting(&object.value, FLUX_RECONCILE, "disabled")
+        || has_flux_setting(&object.value, FLUX_APPLY, "Ignore")
+        || is_only_created(&object.value);
+    deployer["spec"]["suspend"] == true || is_skipped && deployer["kind"] != "Application"
+}
+
+/// Why its own labels or annotations keep an object in the cluster.
+fn find_own_guard(object: &ManifestObject, is_deployer_deleted: bool) -> Option<String> {
+    let mut guards = PruneGuard::obeyed_for(object, is_deployer_deleted).iter();
+    let guard = guards.find(|guard| guard.is_on(&object.value))?;
+    (!is_frozen_by_flux(object)).then(|| format!("it has {}", guard.quoted()))
+}
+
+/// Whether an object has its own value for a sync option, so that the value of its Application does not count.
+fn overrides_argo_option(object: &ManifestObject, name: &str) -> bool {
+    deployer_type(object) == Some(DeployerType::Application)
+        && find_argo_option(&object.value, &Value::Null, name) == Some("true")
+}
+
+/// Why an object stays in the cluster when its deployer is deleted.
+pub(super) fn find_guard_against_deletion(object: &ManifestObject) -> Option<String> {
+    if let Some(guard) = find_own_guard(object, true) {
+        return Some(guard);
+    }
+    // `preserveResourcesOnDeletion` keeps the objects of the Applications, but not the Applications.
+    let deployer = object.deployer.as_deref()?;
+    let is_ignored = deployer.value["kind"] == "ApplicationSet" || overrides_argo_option(object, "Delete");
+    let setting = orphaning_setting(deployer).filter(|_| !is_ignored)?;
+    Some(format!("{} has {setting}", object_name(&deployer.value)))
 }
 
 impl IndexedEnvironment<'_> {
@@ -139,31 +217,34 @@ impl IndexedEnvironment<'_> {
     }
 
     /// The old deployer of an object, if it leaves the files too.
-    pub(super) fn removed_deployer<'o>(&self, object: &'o ManifestObject) -> Option<&'o ManifestObject> {
+    fn removed_deployer<'o>(&self, object: &'o ManifestObject) -> Option<&'o ManifestObject> {
         let deployer = object.deployer.as_deref();
         deployer.filter(|deployer| self.new.counterpart(&deployer.value).is_none())
     }
 
     fn find_tool_guard(&self, object: &ManifestObject) -> Option<String> {
-        let guards = PruneGuard::obeyed_for(object, self.removed_deployer(object).is_some());
-        if let Some(guard) = guards.iter().find(|guard| guard.is_on(&object.value)) {
-            return Some(format!("it has {}", guard.quoted()));
+        if let Some(deployer) = self.removed_deployer(object) {
+            let name = object_name(&deployer.value);
+            return find_guard_against_deletion(object)
+                .or_else(|| self.find_tool_guard(deployer).map(|_| format!("{name} is not deleted")));
+        }
+        if let Some(guard) = find_own_guard(object, false) {
+            return Some(guard);
         }
 
+        // The sync of this change may already run with the deployer's new settings.
         let deployer = object.deployer.as_deref()?;
-        let name = object_name(&deployer.value);
-        if let Some(current) = self.new.counterpart(&deployer.value) {
-            // The sync of this change may already run with the deployer's new settings.
-            let never_prunes = [deployer, current].iter().all(|it| it.value["spec"]["prune"] == false);
-            return never_prunes.then(|| format!("{name} has `prune: false`"));
-        }
+        guard_against_pruning(&self.new.counterpart(&deployer.value)?.value)?;
+        let setting = guard_against_pruning(&deployer.value).filter(|_| !overrides_argo_option(object, "Prune"))?;
+        Some(format!("{} has {setting}", object_name(&deployer.value)))
+    }
 
-        // `preserveResourcesOnDeletion` keeps the objects of the Applications, but not the Applications.
-        let setting = orphaning_setting(deployer).filter(|_| deployer.value["kind"] != "ApplicationSet");
-        match setting {
-            Some(setting) => Some(format!("{name} has {setting}")),
-            None => self.find_tool_guard(deployer).map(|_| format!("{name} is not deleted")),
-        }
+    /// The annotations of which any would keep an object in the cluster. `None` if its deployer obeys none.
+    pub(super) fn name_guards(&self, object: &ManifestObject) -> Option<String> {
+        let guards = PruneGuard::obeyed_for(object, self.removed_deployer(object).is_some()).iter();
+        guards
+            .map(|guard| guard.quoted())
+            .reduce(|first, next| format!("{first} or {next}"))
     }
 
     /// How to keep an object that the change would delete.
@@ -171,12 +252,16 @@ impl IndexedEnvironment<'_> {
         if self.loses_namespace(&object.value) {
             return "keep it and its Namespace in the files, or save its data first".to_owned();
         }
-        let guards = PruneGuard::obeyed_for(object, self.removed_deployer(object).is_some());
         let advice = "keep it in the files under its name, or save its data first";
-        if guards.is_empty() {
-            return advice.to_owned();
+        match self.name_guards(object) {
+            Some(guards) if is_frozen_by_flux(object) => format!(
+                "{advice}; to leave it in the cluster, set {guards} with `kubectl annotate`, because Flux applies no \
+                 change to it"
+            ),
+            Some(guards) => {
+                format!("{advice}; to leave it in the cluster, add the annotation {guards} in an earlier change")
+            }
+            None => advice.to_owned(),
         }
-        let quoted = Vec::from_iter(guards.iter().map(|guard| guard.quoted())).join(" or ");
-        format!("{advice}; to leave it in the cluster, add the annotation {quoted} in an earlier change")
     }
 }

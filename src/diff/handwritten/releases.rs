@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::chart_data::ChartData;
 use super::chart_values::{ValuesComparison, locate_change};
+use super::chart_versions::compare_chart_versions;
 use super::fields::LocatedChange;
 use super::sides::{ManifestObject, UnrenderedChart};
 use crate::diff::RiskRating;
@@ -38,6 +39,7 @@ pub(super) fn takes_backups(chart: &UnrenderedChart) -> bool {
 fn without_values(chart: &UnrenderedChart) -> UnrenderedChart {
     UnrenderedChart {
         name: String::new(),
+        packages: Vec::new(),
         values: Rc::default(),
         ..chart.clone()
     }
@@ -57,6 +59,7 @@ pub(super) fn compare_charts(old: &ManifestObject, new: &ManifestObject) -> Vec<
             .or_else(|| unpaired.iter().position(|after| is_new(after)));
         let after = successor.map(|index| unpaired.remove(index));
         changes.extend(compare_release_names(before, after));
+        changes.extend(after.and_then(|after| compare_chart_versions(before, after)));
         if let Some(after) = after.filter(|after| after.values != before.values) {
             changes.extend(ValuesComparison::new(before, after, namespace).into_changes());
         }

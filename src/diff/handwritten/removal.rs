@@ -19,9 +19,14 @@ pub(super) fn rate_removal(environment: &IndexedEnvironment<'_>, object: &Manife
         return RiskRating::new(Risk::None, why);
     }
     if let Some(setting) = orphaning_setting(object) {
-        let why = format!("the objects that it deployed stay in the cluster, unmanaged, because it has {setting}");
+        let why = format!("what it has created stays, unmanaged, because it has {setting}");
         return RiskRating::new(Risk::None, why);
     }
+    rate_deletion(environment, object)
+}
+
+/// Rates the deletion of an object, without regard to its guards.
+pub(super) fn rate_deletion(environment: &IndexedEnvironment<'_>, object: &ManifestObject) -> RiskRating {
     if let Some(mut rating) = rate_lost_data(environment, object) {
         rating.default_how(environment.advise_guard(object));
         return rating;
@@ -31,6 +36,13 @@ pub(super) fn rate_removal(environment: &IndexedEnvironment<'_>, object: &Manife
     }
     if object.charts.iter().any(takes_backups) {
         return RiskRating::unrated("the backups that the values of this release ask for are no longer taken");
+    }
+    let lost_service = environment
+        .rate_lost_provider(object, None)
+        .or_else(|| environment.rate_uninstalled_provider(object))
+        .or_else(|| environment.rate_lost_alerts(&object.value, &Value::Null));
+    if let Some(rating) = lost_service {
+        return rating;
     }
 
     if read_lasting_pod(&object.value).is_some() {

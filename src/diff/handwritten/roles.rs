@@ -21,7 +21,7 @@ pub(super) enum DataRole {
     ClaimTemplates,
     /// A datastore, database, topic, bucket or pool of a known operator.
     Store,
-    /// A release or an unknown kind that seems to hold data, with the sign of that.
+    /// A deployer or an unknown kind that may hold data, with the sign of that.
     Presumed(String),
 }
 
@@ -29,7 +29,14 @@ impl DataRole {
     pub(super) fn of(object: &ManifestObject) -> Option<Self> {
         let value = &*object.value;
         if value["kind"] == "HelmChart" || DeployerType::of(value).is_some() {
-            return object.charts.iter().find_map(find_owned_data).map(Self::Presumed);
+            let is_unread = object.has_other_repository && !object.is_release();
+            let unread = is_unread.then(|| "its objects are in another repository, which was not read".to_owned());
+            return object
+                .charts
+                .iter()
+                .find_map(find_owned_data)
+                .or(unread)
+                .map(Self::Presumed);
         }
         if let Some(row) = operator_row(value) {
             return keeps_data(row, value).then_some(Self::Store);
@@ -48,6 +55,9 @@ impl DataRole {
             }
             ("postgresql.cnpg.io", "Database") => (spec["databaseReclaimPolicy"] == "delete").then_some(Self::Store),
             ("k8s.mariadb.com", "Database") => (spec["cleanupPolicy"] != "Skip").then_some(Self::Store),
+            // Flux's Bucket only reads from a bucket.
+            ("source.toolkit.fluxcd.io", _) => None,
+            (_, kind) if kind.ends_with("Bucket") => Some(Self::Presumed("it is a bucket".to_owned())),
             _ if is_unknown_store(value) => {
                 let sign = "it is named after a datastore or requests a volume";
                 Some(Self::Presumed(sign.to_owned()))

@@ -1,6 +1,9 @@
-//! Recognises a weaker backup in a variable or a chart's value, of which only the name says what it does.
+//! Recognises a weaker backup or datastore in a setting of which only the name says what it does.
+
+use serde_json::Value;
 
 use crate::knowledge::backup_timing::{BackupTiming, ScheduleDialect};
+use crate::knowledge::engines::lists_word;
 use crate::knowledge::keys::has_word;
 use crate::knowledge::retention::RetentionChange;
 use crate::knowledge::units::Duration;
@@ -11,6 +14,29 @@ const RETENTION_WORDS: &str = "keep retain retention ttl";
 const SCHEDULE_WORDS: &str = "schedule cron";
 /// A setting with one of these words keeps finished Jobs or connections, not backups.
 const OTHER_RETENTION_WORDS: &str = "alive finished job jobs";
+
+pub(super) const COUNT_KEYS: &str = "count instances members nodes replicaCount replicas size";
+pub(super) const PAUSE_KEYS: &str = "hibernate pause paused shutdown stopped";
+/// The instances below a key with one of these words keep no data, or come on top of the primary.
+const HELPER_WORDS: &str = "arbiter backup backups bouncer console dashboard dashboards exporter gateway haproxy \
+    kibana metrics mgr mongos operator pgbouncer pgpool pooler poolers proxy proxysql read replica router secondary ui";
+
+/// Says how a setting of a datastore stops its instances, or leaves only one. `keys` is the path of the setting.
+pub(super) fn describe_lost_instances(keys: &[&str], before: &Value, after: &Value) -> Option<&'static str> {
+    let (name, above) = keys.split_last()?;
+    if above.iter().any(|key| has_word(key, HELPER_WORDS)) {
+        return None;
+    }
+    if lists_word(PAUSE_KEYS, name) {
+        return (after == true).then_some("the datastore is paused, which usually stops every instance");
+    }
+    match (before.as_u64()?, after.as_u64()?) {
+        _ if !lists_word(COUNT_KEYS, name) => None,
+        (1.., 0) => Some("a group of the datastore's instances is stopped"),
+        (2.., 1) => Some("only one instance is left, so the current data may be on only one volume"),
+        _ => None,
+    }
+}
 
 /// A run that only moves to another hour or weekday can lengthen one gap, but does not double it.
 pub(super) const fn is_much_rarer(before: Duration, after: Duration) -> bool {

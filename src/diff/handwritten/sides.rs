@@ -6,7 +6,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::config_files::ConfigFile;
 use crate::diff::Step;
+use crate::kubernetes::deployers::DeployerType;
+use crate::kubernetes::id::ObjectId;
 
 /// A line of a file, which is named as `hagen check` names it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -27,8 +30,68 @@ pub(crate) struct ManifestObject {
     /// The Flux Kustomization, HelmRelease or Application that applies it, or the ApplicationSet that generates it.
     /// The deployer is an object of the same side and environment. `None` if the files show no deployer.
     pub deployer: Option<Rc<Self>>,
+    /// The further deployers that apply the same object, as several applications do with their Namespace.
+    pub other_deployers: Vec<ObjectId>,
     /// The charts that this object installs, and whose objects are not compared.
     pub charts: Vec<UnrenderedChart>,
+    /// The names of the packages of all its charts, whether or not they were rendered.
+    pub chart_names: Vec<String>,
+    /// Whether this deployer takes its objects from another repository.
+    pub has_other_repository: bool,
+    /// The addresses of the remote manifests that this deployer applies, and that were not read.
+    pub remote_resources: Vec<String>,
+}
+
+impl ManifestObject {
+    /// An object without a deployer, which deploys nothing.
+    pub(crate) fn new(value: Rc<Value>, locate: FieldLocator) -> Self {
+        Self {
+            value,
+            locate,
+            deployer: None,
+            other_deployers: Vec::new(),
+            charts: Vec::new(),
+            chart_names: Vec::new(),
+            has_other_repository: false,
+            remote_resources: Vec::new(),
+        }
+    }
+
+    /// Its deployer, the deployer of that, and so on.
+    pub(crate) fn deployers(&self) -> impl Iterator<Item = &Self> {
+        std::iter::successors(self.deployer.as_deref(), |deployer| deployer.deployer.as_deref())
+    }
+
+    pub(super) fn has_id_of(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.value, &other.value) || ObjectId::of(&self.value) == ObjectId::of(&other.value)
+    }
+
+    /// Whether the deployers of both have the same ids, whatever their settings are.
+    pub(crate) fn has_owners_of(&self, other: &Self) -> bool {
+        let mut pairs = self.deployers().zip(other.deployers());
+        self.deployers().count() == other.deployers().count() && pairs.all(|(own, other)| own.has_id_of(other))
+    }
+
+    pub(super) fn is_shared_with(&self, deployer: &Self) -> bool {
+        !self.other_deployers.is_empty() && self.other_deployers.contains(&ObjectId::in_cluster(&*deployer.value))
+    }
+
+    /// Whether it installs a chart.
+    pub(super) fn is_release(&self) -> bool {
+        !self.chart_names.is_empty() || DeployerType::of(&*self.value) == Some(DeployerType::HelmRelease)
+    }
+}
+
+/// A chart or a dependency of a chart, as its repository lists it.
+#[derive(Clone)]
+pub(crate) struct ChartPackage {
+    pub name: String,
+    /// A version or a range of versions. It is empty if none is written.
+    pub version: String,
+    /// Whether its files are in this repository, so that its version selects nothing.
+    pub is_local: bool,
+    /// Takes the empty path, and finds the line of the version.
+    pub locate: FieldLocator,
 }
 
 /// A Helm chart of which only the values are known.
@@ -36,6 +99,8 @@ pub(crate) struct ManifestObject {
 pub(crate) struct UnrenderedChart {
     /// The name of the chart, such as `postgresql`.
     pub name: String,
+    /// The chart, followed by its dependencies if it is local. Empty if the files lack the source that names it.
+    pub packages: Vec<ChartPackage>,
     /// The name that Helm gives the release.
     pub release: String,
     /// Its inline values, values files and ConfigMaps, merged as Helm merges them. No Secret is read.
@@ -76,6 +141,7 @@ pub(crate) struct UncomparedFile {
 #[derive(Default)]
 pub(crate) struct ManifestSides {
     pub environments: Vec<ManifestEnvironment>,
+    pub config_files: Vec<ConfigFile>,
     pub uncompared: Vec<UncomparedFile>,
     /// A sentence for each file or build that was readable before the change, and no longer is.
     pub broken: Vec<String>,

@@ -104,18 +104,47 @@ fn a_renamed_entry_is_compared_with_its_old_self() {
 }
 
 #[test]
-fn an_object_may_move_to_another_deployer_but_not_to_another_cluster() {
+fn a_guarded_object_may_move_to_another_deployer() {
+    let guard = "uploads, annotations: {argocd.argoproj.io/sync-options: Prune=false}";
+    let shell = cluster(&[("k8s/apps/web/claim.yaml", &CLAIM.replace("uploads", guard))]);
+    remove(&shell, "k8s/apps/web/claim.yaml");
+    shell.write("k8s/apps/data/claim.yaml", &CLAIM.replace("uploads", guard));
+    shell.write("k8s/prod/data.yaml", &application("data", &directory("data")));
+    diff(&shell, &[PROD]).exits(0).lacks("uploads");
+}
+
+#[test]
+fn an_object_that_moves_to_another_cluster_loses_its_data() {
     let shell = cluster(&[]);
     remove(&shell, "k8s/apps/web/claim.yaml");
     shell.write("k8s/apps/data/claim.yaml", CLAIM);
-    shell.write("k8s/prod/data.yaml", &application("data", &directory("data")));
-    diff(&shell, &[PROD]).exits(0).lacks("uploads");
-
-    shell.edit("k8s/prod/data.yaml", "in-cluster", "edge");
+    let remote = application("data", &directory("data")).replace("in-cluster", "edge");
+    shell.write("k8s/prod/data.yaml", &remote);
     diff(&shell, &[PROD])
         .exits(1)
         .prints("data-loss")
         .prints("cluster edge");
+}
+
+#[test]
+fn a_new_release_name_deletes_rendered_objects_that_keep_their_names() {
+    let release = "apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: files, namespace: shop}
+spec:
+  releaseName: first
+  chart: {spec: {chart: k8s/chart, sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}}}
+";
+    let kept = CLAIM.replace("uploads", "uploads, annotations: {helm.sh/resource-policy: keep}");
+    for (claim, status) in [(CLAIM, 1), (&kept, 0)] {
+        let shell = committed(&[
+            ("k8s/prod/files.yaml", release),
+            ("k8s/chart/Chart.yaml", CHART),
+            ("k8s/chart/templates/claim.yaml", claim),
+        ]);
+        shell.edit("k8s/prod/files.yaml", "first", "second");
+        diff(&shell, &[PROD]).exits(status);
+    }
 }
 
 #[test]

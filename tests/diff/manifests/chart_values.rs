@@ -37,6 +37,13 @@ fn a_change_that_endangers_data_stops() {
         (volume, "2Gi", "2Gi, type: emptyDir", "no longer ask"),
         (volume, "}", "}, fullnameOverride: store", "other names"),
         ("data: {existingClaim: one}", "one", "two", "no longer mount"),
+        ("existingClaim: {dataClaim: one}", "one", "two", "no longer mount"),
+        (
+            "redis: {config: \"save 60 1\\nappendonly no\"}",
+            "ly no",
+            "ly yes",
+            "starts empty",
+        ),
         ("postgresql: {enabled: true}", "true", "false", "database"),
         ("backup: {enabled: true}", "true", "false", "backup is turned off"),
         ("env: [{name: DB_HOST, value: one}]", "one", "two", "another datastore"),
@@ -225,4 +232,40 @@ fn a_release_with_a_backup_schedule_must_stay() {
     )]);
     remove(&shell, FILE);
     gate(&shell, "").exits(1).prints("no longer taken");
+}
+
+#[test]
+fn the_chart_of_a_datastore_must_keep_its_instances() {
+    let values = "pause: false, replsets: {rs0: {size: 3}}, mongos: {size: 2}";
+    check_edit("psmdb-db", values, ["false", "true"], 1, "is paused");
+    check_edit("psmdb-db", values, ["3", "1"], 1, "only one instance");
+    check_edit("psmdb-db", values, ["2", "1"], 0, "only its values");
+    check_edit("app", values, ["false", "true"], 0, "only its values");
+}
+
+#[test]
+fn a_major_version_of_a_chart_may_bring_one_of_its_database() {
+    for (chart, values, version, status) in [
+        ("postgresql", "", "16.0.0", 1),
+        ("postgresql", "", "15.6.0", 0),
+        ("postgresql", "image: {tag: 16.4.0}", "16.0.0", 0),
+        ("postgresql", "primary: {persistence: {enabled: false}}", "16.0.0", 0),
+        ("app", "", "16.0.0", 0),
+        ("app", "postgresql: {enabled: true}", "16.0.0", 1),
+    ] {
+        let text = release(&format!("{chart}, version: 15.5.0"), &format!("values: {{{values}}}"));
+        let shell = committed(&[(FILE, &text)]);
+        shell.edit(FILE, "15.5.0", version);
+        gate(&shell, "").exits(status).prints("k8s/release.yaml:5");
+    }
+}
+
+#[test]
+fn a_local_chart_may_wrap_that_of_a_database() {
+    let chart = "apiVersion: v2\nname: store\nversion: 1.0.0\ndependencies:\n- {name: postgresql, version: 15.5.0}\n";
+    let shell = committed(&[("k8s/Chart.yaml", chart), ("k8s/values.yaml", "{}\n")]);
+    shell.edit("k8s/Chart.yaml", "1.0.0", "2.0.0");
+    gate(&shell, "").exits(0);
+    shell.edit("k8s/Chart.yaml", "15.5.0", "16.0.0");
+    gate(&shell, "").exits(1).prints("k8s/Chart.yaml:5");
 }

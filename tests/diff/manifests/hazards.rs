@@ -47,9 +47,9 @@ fn find_fault(objects: &Value, case: &Value) -> Option<String> {
     let fault = format!("{case}\n{}", result.out);
     let mentions_rendering = ["blueprint", "runbook", "rendered"]
         .iter()
-        .any(|word| result.out.contains(word));
+        .any(|word| result.out.replace("chart was not rendered", "").contains(word));
     let has_words = result.out.contains(case["says"].as_str().unwrap_or_default());
-    if json["risk"] != case["risk"] || mentions_rendering || !has_words {
+    if json["risk"].as_str().unwrap_or("none") != case["risk"] || mentions_rendering || !has_words {
         return Some(fault);
     }
     let status = i32::from(!PASSING_RISKS.contains(&case["risk"].as_str().unwrap()));
@@ -101,6 +101,21 @@ fn a_backup_may_be_renamed_but_not_weakened() {
 #[test]
 fn only_the_guards_that_the_deployer_obeys_keep_an_object() {
     check_cases("pruning");
+}
+
+#[test]
+fn data_must_not_come_under_a_setting_that_replaces_it() {
+    check_cases("replacement");
+}
+
+#[test]
+fn a_provider_must_stay_while_data_needs_it() {
+    check_cases("needs");
+}
+
+#[test]
+fn redis_and_patroni_must_keep_their_data() {
+    check_cases("servers");
 }
 
 #[test]

@@ -157,6 +157,75 @@ objects:
     kind: Job
     metadata: {name: migrate, namespace: shop}
     spec: {template: {spec: {containers: [{name: main, image: "example.com/web:1.4.0"}]}}}
+  app/database: |
+    {apiVersion: postgresql.cnpg.io/v1, kind: Database, metadata: {name: wiki, namespace: shop}, spec: {owner: wiki}}
+  app/search: |
+    apiVersion: opensearch.opster.io/v1
+    kind: OpenSearchCluster
+    metadata: {name: search, namespace: shop}
+    spec:
+      dashboards: {replicas: 2}
+      nodePools: [{component: nodes, replicas: 3, persistence: {pvc: {storageClass: fast}}}]
+  app/snapshots: |
+    apiVersion: opensearch.opster.io/v1
+    kind: OpensearchSnapshotPolicy
+    metadata: {name: nightly, namespace: shop}
+    spec: {enabled: true, creation: {schedule: {cron: {expression: "30 2 * * *"}}}}
+  app/bucket: |
+    apiVersion: s3.aws.upbound.io/v1beta1
+    kind: Bucket
+    metadata: {name: invoices}
+    spec: {deletionPolicy: Delete}
+  app/operator: |
+    apiVersion: helm.toolkit.fluxcd.io/v2
+    kind: HelmRelease
+    metadata: {name: platform, namespace: system}
+    spec:
+      chart: {spec: {chart: cloudnative-pg, version: 0.26.0}}
+  app/controller: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: controller, namespace: system}
+    spec: {template: {spec: {containers: [{name: main, image: "ghcr.io/cloudnative-pg/cloudnative-pg:1.31.0"}]}}}
+  app/kustomization: |
+    resources:
+      - cluster.yaml
+      - https://example.invalid/cloudnative-pg/cloudnative-pg/releases/v1.31.0/operator.yaml
+  app/login: |
+    apiVersion: external-secrets.io/v1
+    kind: ExternalSecret
+    metadata: {name: login, namespace: shop}
+    spec: {target: {name: restic}}
+  app/alerts: |
+    apiVersion: monitoring.coreos.com/v1
+    kind: PrometheusRule
+    metadata: {name: shop, namespace: shop}
+    spec: {groups: [{name: shop, rules: [{alert: Down, expr: up == 0}]}]}
+  app/redis: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: queue, namespace: shop}
+    spec:
+      template:
+        spec:
+          containers:
+            - name: main
+              image: redis:7.4
+              args: [redis-server, /conf/redis.conf, --port, "6379"]
+              volumeMounts: [{name: conf, mountPath: /conf}, {name: data, mountPath: /data}]
+          volumes:
+            - {name: conf, configMap: {name: queue}}
+            - {name: data, persistentVolumeClaim: {claimName: queue}}
+  app/redis-conf: |
+    apiVersion: v1
+    kind: ConfigMap
+    metadata: {name: queue, namespace: shop}
+    data:
+      redis.conf: |
+        appendonly no
+        save 60 1
+        maxmemory-policy noeviction
+        loglevel notice
   flux: |
     apiVersion: kustomize.toolkit.fluxcd.io/v1
     kind: Kustomization
@@ -198,6 +267,13 @@ volumes:
 
 workloads:
   - {with: web job, edit: ["1.4.0 => 2.0.0"], risk: rolling-restart}
+  - {with: web, given: ["replicas: 3 => strategy: {type: Recreate}"], edit: ["1.4.0 => 1.5.0"], risk: rolling-restart, says: all pods stop}
+  - {with: web, given: &directory ["DB_HOST, value: orders-rw => DATA_DIR, value: /srv/files"], edit: ["Path: /srv => Path: /data"], risk: data-loss, says: still name `/srv`}
+  - {with: web, given: *directory, edit: ["/srv => /data"], risk: rolling-restart}
+  - {with: web, edit: ["/srv => /data"], risk: data-loss, says: no setting tells the program}
+  - {with: web, edit: ["/srv => /data", "1.4.0 => 2.0.0"], risk: rolling-restart}
+  - {with: web, edit: ["/srv => /srv, subPath: web"], risk: data-loss, says: another directory of the PVC}
+  - {with: web, edit: ["/srv => /srv/files, subPath: files"], risk: rolling-restart}
   - {with: web, edit: ["name: files => name: media"], risk: rolling-restart}
   - {with: web, edit: ["replicas: 3 => replicas: 2"], risk: reload}
   - {with: web, edit: ["replicas: 3 => replicas: 0"], risk: outage, at: replicas}
@@ -252,6 +328,16 @@ operators:
   - {with: cache, remove: cache, risk: reload}
   - {with: unknown, remove: unknown, risk: data-loss, says: may delete data}
   - {with: unknown, edit: ["UTC => CET"], risk: reload}
+  - {with: unknown, edit: ["UTC => UTC, paused: true"], risk: data-loss, says: is paused}
+  - {with: search, edit: ["replicas: 3 => replicas: 1"], risk: data-loss, says: only one instance, at: nodePools}
+  - {with: search, edit: ["replicas: 3 => replicas: 5", "replicas: 2 => replicas: 1"], risk: reload}
+  - {with: search, edit: ["fast => slow"], risk: data-loss, says: storage class}
+  - {with: cluster, given: ["imageName => # image"], edit: ["# image => imageName"], risk: data-loss, says: status.image, at: imageName}
+  - {with: database, edit: ["owner: wiki => ensure: absent"], risk: data-loss, says: drops the database}
+  - {with: database, remove: database, risk: reload}
+  - {with: bucket, remove: bucket, risk: data-loss, says: it is a bucket}
+  - {with: bucket, given: &orphan ["Delete => Orphan"], remove: bucket, risk: none}
+  - {with: bucket, given: *orphan, edit: ["Orphan => Delete"], risk: data-loss}
 
 backups:
   - {with: cluster archive, edit: ["enabled: true => enabled: false"], risk: data-loss}
@@ -297,6 +383,9 @@ backups:
   - {with: velero, edit: ["ttl => # ttl"], risk: data-loss, says: retention is shorter}
   - {with: volsync, edit: ["14 => 3"], risk: data-loss}
   - {with: volsync, remove: volsync, risk: data-loss}
+  - {with: snapshots, remove: snapshots, risk: data-loss}
+  - {with: snapshots, edit: ["true => false"], risk: data-loss}
+  - {with: snapshots, edit: ["30 2 => 45 3"], risk: reload}
   - {with: zalando, edit: ["Backup: true => Backup: false"], risk: data-loss}
   - {with: percona, edit: ["first => second"], risk: data-loss, says: another destination}
   - {with: percona, edit: ["enabled: true => enabled: false"], risk: data-loss, at: pitr}
@@ -327,3 +416,73 @@ pruning:
   - {with: claim argo, given: *helm, remove: argo, risk: reload}
   - {with: claim argo, given: ["[resources-finalizer.argocd.argoproj.io] => []"], remove: argo, risk: none}
   - {with: claim argo, edit: ["kubernetes.default.svc => other.example.com"], risk: data-loss, says: another cluster}
+  - {with: claim job flux, given: ["guard: none => kustomize.toolkit.fluxcd.io/reconcile: disabled"], remove: claim, risk: data-loss}
+  - with: claim job flux
+    given: ["guard: none => kustomize.toolkit.fluxcd.io/prune: disabled, kustomize.toolkit.fluxcd.io/ssa: IfNotPresent"]
+    remove: claim
+    risk: data-loss
+    says: kubectl annotate
+  - {with: claim flux, given: &suspended ["prune: true => prune: true\n  suspend: true"], remove: flux, risk: none}
+  - {with: claim job flux, given: *suspended, remove: claim, risk: data-loss}
+  - {with: claim flux, given: *suspended, edit: ["suspend: true => suspend: false"], risk: reload}
+  - {with: claim job argo, given: &unpruned ["  destination =>   syncPolicy: {syncOptions: [Prune=false]}\n  destination"], remove: claim, risk: none}
+  - {with: claim argo, given: *unpruned, remove: argo, risk: data-loss}
+  - {with: claim argo, given: ["  destination =>   syncPolicy: {syncOptions: [Delete=false]}\n  destination"], remove: argo, risk: none}
+
+replacement:
+  - {with: cluster flux, edit: &forced ["prune: true => prune: true\n  force: true"], risk: data-loss, says: "`force: true` in Kustomization"}
+  - {with: job flux, edit: *forced, risk: reload}
+  - {with: cluster flux, given: *forced, edit: ["100 => 200"], risk: data-loss, says: if the operator refuses, at: max_connections}
+  - {with: cluster flux, given: *forced, edit: ["17.6 => 17.7", "20Gi => 30Gi", "sales => shop"], risk: rolling-restart}
+  - {with: cluster flux, given: *forced, edit: ["force: true => force: false"], risk: reload}
+  - {with: cluster flux, given: *forced, edit: ["force: true => force: false", "100 => 200"], risk: data-loss}
+  - {with: claim flux, given: *forced, edit: ["force: true => force: false", "fast => slow"], risk: data-loss}
+  - {with: claim class flux, given: ["prune: true => force: true", "Expansion: true => Expansion: false"], edit: ["10Gi => 20Gi"], risk: recreate}
+  - {with: claim flux, edit: ["guard: none => kustomize.toolkit.fluxcd.io/force: enabled"], risk: data-loss, at: annotations}
+  - {with: claim argo, edit: &replaced ["guard: none => argocd.argoproj.io/sync-options: 'Force=true,Replace=true'"], risk: data-loss, says: every sync}
+  - {with: claim flux, edit: *replaced, risk: metadata}
+  - {with: claim argo, given: *replaced, edit: ["10Gi => 20Gi"], risk: data-loss, says: every sync}
+  - {with: claim argo, edit: ["guard: none => argocd.argoproj.io/hook: PreSync"], risk: data-loss, says: every sync}
+  - {with: claim argo, edit: ["guard: none => argocd.argoproj.io/sync-options: Replace=true"], risk: metadata}
+
+needs:
+  - {with: cluster operator, remove: operator, risk: data-loss, says: the operator of `postgresql.cnpg.io` is removed while Cluster shop/orders}
+  - {with: claim operator, remove: operator, risk: reload}
+  - {with: cluster operator, edit: ["0.26.0 => 1.0.0"], risk: reload}
+  - {with: cluster operator, edit: ["name: platform => name: postgres"], risk: data-loss, says: may delete its CRDs}
+  - {with: cluster operator, given: ["chart: cloudnative-pg => chart: plugin-barman-cloud"], remove: operator, risk: data-loss, says: WAL archiving}
+  - {with: search operator, given: ["chart: cloudnative-pg => chart: opensearch-operator-crds"], remove: operator, risk: data-loss, says: deletes every object}
+  - {with: claim class operator, given: ["chart: cloudnative-pg => chart: aws-ebs-csi-driver"], remove: operator, risk: data-loss, says: the storage driver}
+  - {with: claim class operator, given: ["chart: cloudnative-pg => chart: aws-efs-csi-driver"], remove: operator, risk: reload}
+  - {with: claim operator, given: ["chart: cloudnative-pg => chart: longhorn", "fast => longhorn"], remove: operator, risk: data-loss}
+  - {with: volsync operator, given: ["chart: cloudnative-pg => chart: volsync"], remove: operator, risk: data-loss}
+  - {with: volsync login operator, given: ["chart: cloudnative-pg => chart: external-secrets"], remove: operator, risk: data-loss}
+  - {with: login operator, given: ["chart: cloudnative-pg => chart: external-secrets"], remove: operator, risk: reload}
+  - {with: cluster controller, remove: controller, risk: data-loss, says: merge the removal or migration of what needs it first}
+  - {with: cluster controller, edit: ["name: controller => name: manager", "1.31.0 => 1.31.1"], risk: rolling-restart}
+  - {with: cluster kustomization flux, edit: ["- https => # https"], risk: data-loss, says: the operator of}
+  - {with: cluster kustomization flux, edit: ["v1.31.0 => v1.31.1"], risk: none}
+  - {with: claim class, remove: class, risk: outage, says: the StorageClass `fast`}
+  - {with: claim class, given: ["storageClassName: fast => storageClassName: slow"], remove: class, risk: reload}
+  - {with: volsync login, remove: login, risk: data-loss, says: the Secret `restic`}
+  - {with: volsync login, edit: ["name: restic => name: other"], risk: data-loss}
+  - {with: volsync login, edit: ["name: login => name: offsite"], risk: reload}
+  - {with: claim login, remove: login, risk: reload}
+  - {with: alerts, remove: alerts, risk: outage, says: no alert is left}
+  - {with: alerts, edit: ["Down => Gone"], risk: reload}
+  - {with: alerts operator, given: ["cloudnative-pg => kube-prometheus-stack"], remove: alerts, risk: reload}
+
+servers:
+  - {with: redis redis-conf, edit: &appends ["appendonly no => appendonly yes"], risk: data-loss, says: CONFIG SET appendonly yes}
+  - {with: redis redis-conf, given: ["persistentVolumeClaim: {claimName: queue} => emptyDir: {}"], edit: *appends, risk: reload}
+  - {with: redis redis-conf, edit: ["notice => warning"], risk: reload}
+  - {with: redis redis-conf, edit: ["save 60 => save 600"], risk: data-loss}
+  - {with: redis redis-conf, edit: ["noeviction => allkeys-lru"], risk: data-loss}
+  - {with: redis redis-conf, given: ["noeviction => allkeys-lru"], edit: ["lru => lfu"], risk: reload}
+  - {with: redis redis-conf, edit: &flag ["--port => --appendonly, 'yes', --port"], risk: data-loss, at: args}
+  - {with: redis redis-conf, given: *appends, edit: *flag, risk: rolling-restart}
+  - {with: redis redis-conf, edit: ["--port => --dir, /tmp, --port"], risk: data-loss}
+  - {with: redis redis-conf, edit: ["--port => --dir, /data, --port"], risk: rolling-restart}
+  - {with: zalando, edit: ["mode: true => mode: true, maximum_lag_on_failover: 999999999"], risk: data-loss, at: patroni}
+  - {with: zalando, edit: ['"16" => "16", parameters: {fsync: "off"}'], risk: data-loss, says: corrupt}
+  - {with: zalando, edit: ["mode: true => mode: true, failsafe_mode: true, ttl: 60"], risk: reload}

@@ -2,9 +2,11 @@
 mod arguments;
 mod builds;
 mod chart_values;
+mod config_files;
 mod hazards;
 mod layouts;
 mod modes;
+mod ownership;
 mod regressions;
 mod reports;
 mod secrets;

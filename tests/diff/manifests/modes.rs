@@ -31,7 +31,7 @@ fn cluster(files: &[(&str, &str)]) -> Shell {
 }
 
 #[track_caller]
-fn assert_in_every_mode(shell: &Shell, status: i32, text: &str) {
+pub(super) fn assert_in_every_mode(shell: &Shell, status: i32, text: &str) {
     for result in gate_with_builds(shell, ENTRY).into_iter().chain([gate(shell, "")]) {
         result.exits(status).prints(text);
     }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::diff::Step;
 use crate::diff::handwritten::locate::find_span;
 use crate::diff::handwritten::sides::{
-    FieldLocator, ManifestEnvironment, ManifestLine, ManifestObject, UncomparedFile, UnrenderedChart,
+    ChartPackage, FieldLocator, ManifestEnvironment, ManifestLine, ManifestObject, UncomparedFile, UnrenderedChart,
 };
 use crate::diff::handwritten::value_paths::{child_path, value_at};
 use crate::document::{Node, Source, plain, yaml};
@@ -108,6 +108,35 @@ impl LocatedValue {
     }
 }
 
+/// `address` may be the name of a chart, its path or its URL.
+fn remote_package(address: &str, version: LocatedValue) -> ChartPackage {
+    let name = address.trim_end_matches('/').rsplit('/').next();
+    ChartPackage {
+        name: name.unwrap_or_default().to_owned(),
+        version: version.value.literal().into_owned(),
+        is_local: false,
+        locate: version.locate,
+    }
+}
+
+/// The chart of a Chart.yaml, and its dependencies.
+fn local_packages(description: &LocatedValue) -> Vec<ChartPackage> {
+    let read = |chart: &LocatedValue| remote_package(chart.value.text("name"), chart.field("version"));
+    let own = ChartPackage {
+        is_local: true,
+        ..read(description)
+    };
+    let dependencies = description.field("dependencies");
+    std::iter::once(own)
+        .chain(dependencies.items().map(|it| read(&it)))
+        .collect()
+}
+
+pub(super) fn list_package_names(charts: &[UnrenderedChart]) -> Vec<String> {
+    let packages = charts.iter().flat_map(|chart| &chart.packages);
+    packages.map(|package| package.name.clone()).collect()
+}
+
 /// Helm merges maps, and replaces everything else.
 fn merge_values(base: &mut Value, layer: &Value) {
     match (base, layer) {
@@ -142,6 +171,7 @@ fn merge_layers(name: &str, release: &str, owner: &LocatedValue, layers: Vec<Loc
     };
     UnrenderedChart {
         name: name.to_owned(),
+        packages: Vec::new(),
         release: release.to_owned(),
         values: Rc::new(values),
         locate: Rc::new(locate),
@@ -150,8 +180,8 @@ fn merge_layers(name: &str, release: &str, owner: &LocatedValue, layers: Vec<Loc
     }
 }
 
-/// A ConfigMap from which a HelmRelease may take values.
-struct ValuesConfigMap {
+/// An object from which a HelmRelease may take its values or its chart.
+struct ReferencedObject {
     written: LocatedValue,
     /// Empty if it is not known.
     namespace: String,
@@ -161,7 +191,8 @@ struct ValuesConfigMap {
 pub(super) struct ChartReader<'a> {
     top: PathBuf,
     read_file: &'a dyn Fn(&Path) -> Option<Source>,
-    config_maps: BTreeMap<String, Vec<ValuesConfigMap>>,
+    /// By kind and name.
+    referenced: BTreeMap<(String, String), Vec<ReferencedObject>>,
 }
 
 impl<'a> ChartReader<'a> {
@@ -170,7 +201,7 @@ impl<'a> ChartReader<'a> {
         Self {
             top: top.to_owned(),
             read_file,
-            config_maps: BTreeMap::new(),
+            referenced: BTreeMap::new(),
         }
     }
 
@@ -181,11 +212,12 @@ impl<'a> ChartReader<'a> {
         file.value.at("sops.mac").is_null().then_some(file)
     }
 
-    /// Ignores objects of other kinds.
-    pub(super) fn add_config_map(&mut self, object: &ManifestObject) {
-        if object.value.text("kind") == "ConfigMap" {
-            let name = object.value.text("metadata.name").to_owned();
-            self.config_maps.entry(name).or_default().push(ValuesConfigMap {
+    /// Ignores the kinds to which no release refers.
+    pub(super) fn add_referenced(&mut self, object: &ManifestObject) {
+        let kind = object.value.text("kind");
+        if matches!(kind, "ConfigMap" | "HelmChart" | "OCIRepository") {
+            let key = (kind.to_owned(), object.value.text("metadata.name").to_owned());
+            self.referenced.entry(key).or_default().push(ReferencedObject {
                 written: LocatedValue::from_object(object),
                 namespace: object.value.text("metadata.namespace").to_owned(),
             });
@@ -203,7 +235,39 @@ impl<'a> ChartReader<'a> {
             Some(DeployerType::Kustomization | DeployerType::ResourceSet) | None => return Vec::new(),
         };
         let release = UnrenderedRelease::read_all(&object.value).pop();
-        Vec::from_iter(release.map(|release| merge_layers(release.chart, &release.name, &owner, layers)))
+        Vec::from_iter(release.map(|release| UnrenderedChart {
+            packages: self.read_packages(&owner).unwrap_or_default(),
+            ..merge_layers(release.chart, &release.name, &owner, layers)
+        }))
+    }
+
+    /// Takes a HelmRelease or a HelmChart of k3s. `None` if it refers to a source that the files lack.
+    fn read_packages(&self, release: &LocatedValue) -> Option<Vec<ChartPackage>> {
+        let reference = release.value.at("spec.chartRef");
+        let chart = if reference.is_set() {
+            self.find_referenced(release, reference)?.field("spec")
+        } else if is_k3s_chart(&*release.value) {
+            release.field("spec")
+        } else {
+            release.field("spec.chart.spec")
+        };
+
+        if let Some(url) = chart.value["url"].as_str() {
+            let reference = chart.field("ref");
+            let key = if reference.value["semver"].is_set() {
+                "semver"
+            } else {
+                "tag"
+            };
+            return Some(vec![remote_package(url, reference.field(key))]);
+        }
+        let name = chart.value["chart"].as_str()?;
+        if chart.value.text("sourceRef.kind") == "GitRepository"
+            && let Some(description) = self.read(&self.top.join(name).join("Chart.yaml"))
+        {
+            return Some(local_packages(&description));
+        }
+        Some(vec![remote_package(name, chart.field("version"))])
     }
 
     fn read_flux_layers(&self, release: &LocatedValue) -> Vec<LocatedValue> {
@@ -223,18 +287,30 @@ impl<'a> ChartReader<'a> {
         layers
     }
 
-    /// Of several ConfigMaps with the same name, it takes the one whose file is nearest to that of the release.
-    fn read_config_map(&self, release: &LocatedValue, reference: &Value) -> Option<LocatedValue> {
-        let namespace = release.value.text("metadata.namespace");
-        let file = release.file();
-        let named = self.config_maps.get(reference.text("name"))?.iter();
-        let nearest = named
-            .filter(|map| namespace.is_empty() || map.namespace.is_empty() || map.namespace == namespace)
-            .max_by_key(|map| count_shared_parts(&file, &map.written.file()))?;
+    /// Of several objects with the same name, it takes the one whose file is nearest to that of the release.
+    fn find_referenced(&self, release: &LocatedValue, reference: &Value) -> Option<&LocatedValue> {
+        let own_namespace = release.value.text("metadata.namespace");
+        let namespace = reference["namespace"].as_str().unwrap_or(own_namespace);
+        let key = (reference.text("kind").to_owned(), reference.text("name").to_owned());
+        let named = self.referenced.get(&key)?.iter();
+        let candidates =
+            named.filter(|it| namespace.is_empty() || it.namespace.is_empty() || it.namespace == namespace);
+        let nearest = match Vec::from_iter(candidates)[..] {
+            [only] => only,
+            ref several => {
+                let file = release.file();
+                let others = several.iter();
+                *others.max_by_key(|it| count_shared_parts(&file, &it.written.file()))?
+            }
+        };
+        Some(&nearest.written)
+    }
 
+    fn read_config_map(&self, release: &LocatedValue, reference: &Value) -> Option<LocatedValue> {
+        let config_map = self.find_referenced(release, reference)?;
         let key = reference["valuesKey"].as_str().unwrap_or(DEFAULT_VALUES);
         let path = vec![Step::Key("data".to_owned()), Step::Key(key.to_owned())];
-        Some(nearest.written.follow(path).parse_text())
+        Some(config_map.follow(path).parse_text())
     }
 
     fn read_application(&self, application: &LocatedValue) -> Vec<UnrenderedChart> {
@@ -276,7 +352,14 @@ impl<'a> ChartReader<'a> {
             layers.push(parameter.field("value").into_parameter(parameter.value.text("name")));
         }
         let release = helm.value["releaseName"].as_str().unwrap_or(application);
-        Some(merge_layers(chart.rsplit('/').next()?, release, source, layers))
+        let packages = match local_chart.as_ref().filter(|_| source.value["chart"].is_null()) {
+            Some(description) => local_packages(description),
+            None => vec![remote_package(chart, source.field("targetRevision"))],
+        };
+        Some(UnrenderedChart {
+            packages,
+            ..merge_layers(chart.rsplit('/').next()?, release, source, layers)
+        })
     }
 
     /// Returns a stand-in for each item of a Kustomization's `helmCharts`.
@@ -307,7 +390,10 @@ impl<'a> ChartReader<'a> {
             if let Some(namespace) = item.value.get("namespace").or(kustomization.value.get("namespace")) {
                 metadata["namespace"] = namespace.clone();
             }
-            let chart = merge_layers(name, release, &item, layers);
+            let chart = UnrenderedChart {
+                packages: vec![remote_package(name, item.field("version"))],
+                ..merge_layers(name, release, &item, layers)
+            };
             objects.push(make_stand_in(&metadata, item, chart));
         }
         objects
@@ -325,7 +411,10 @@ impl<'a> ChartReader<'a> {
             layers.push(self.read(values_file)?);
             name = format!("{release}/{}", values_file.file_name()?.to_string_lossy());
         }
-        let chart = merge_layers(description.value.text("name"), &release, &description, layers);
+        let chart = UnrenderedChart {
+            packages: local_packages(&description),
+            ..merge_layers(description.value.text("name"), &release, &description, layers)
+        };
         Some(make_stand_in(&json!({ "name": name }), description, chart))
     }
 }
@@ -350,11 +439,12 @@ fn read_k3s_layers(chart: &LocatedValue) -> Vec<LocatedValue> {
 /// Makes an object for a chart that no object installs, so that it is paired and compared like a release.
 fn make_stand_in(metadata: &Value, spec: LocatedValue, chart: UnrenderedChart) -> ManifestObject {
     let value = json!({ "apiVersion": "helm.sh/v3", "kind": "HelmChart", "metadata": metadata, "spec": *spec.value });
+    let locate = move |steps: &[Step]| (spec.locate)(steps.get(1..).unwrap_or_default());
+    let charts = vec![chart];
     ManifestObject {
-        value: Rc::new(value),
-        locate: Rc::new(move |steps| (spec.locate)(steps.get(1..).unwrap_or_default())),
-        deployer: None,
-        charts: vec![chart],
+        chart_names: list_package_names(&charts),
+        charts,
+        ..ManifestObject::new(Rc::new(value), Rc::new(locate))
     }
 }
 

@@ -173,6 +173,12 @@ impl GroupedManifests {
                 if kept.object.deployer.is_none() && placed.object.deployer.is_some() {
                     std::mem::swap(kept, &mut placed);
                 }
+                let other_deployer = placed
+                    .object
+                    .deployer
+                    .as_ref()
+                    .map(|it| ObjectId::in_cluster(&*it.value));
+                kept.object.other_deployers.extend(other_deployer);
                 // Many deployers may apply one Component, each with its own labels.
                 let is_relabelled = kept.file == placed.file && without_metadata(kept).eq(without_metadata(&placed));
                 if kept.object.value != placed.object.value && !is_relabelled {
@@ -278,10 +284,12 @@ impl GroupedManifests {
         sides.any(|(one, other)| one.keys().any(|id| !may_repeat(id) && other.contains_key(id)))
     }
 
-    /// Forgets the old objects that seem removed, but may still be deployed.
-    pub(super) fn forget_removals(&mut self, mut is_uncertain: impl FnMut(&PlacedManifest) -> bool) {
+    /// Forgets the old objects that seem removed, but may still be deployed. `is_uncertain` also learns whether one of
+    /// the object's deployers remains.
+    pub(super) fn forget_removals(&mut self, mut is_uncertain: impl FnMut(&PlacedManifest, bool) -> bool) {
         for [old, new] in self.environments.values_mut() {
-            old.retain(|id, placed| new.contains_key(id) || !is_uncertain(placed));
+            let remains = |deployer: &ManifestObject| new.contains_key(&ObjectId::in_cluster(&*deployer.value));
+            old.retain(|id, placed| new.contains_key(id) || !is_uncertain(placed, placed.deployers().any(remains)));
         }
     }
 
@@ -314,11 +322,16 @@ impl GroupedManifests {
         environments
     }
 
-    /// Adds the deployers of removed objects from other environments, because pruning depends on whether they remain.
+    /// Adds the deployers of removed and moved objects from other environments, because pruning depends on whether
+    /// they remain.
     fn list_side(&self, key: &EnvironmentKey, side: usize) -> Vec<ManifestObject> {
         let sides = &self.environments[key];
         let mut homes = BTreeMap::new();
-        for placed in unpaired(sides, OLD) {
+        for placed in sides[OLD].values() {
+            let successor = sides[NEW].get(&placed.id);
+            if successor.is_some_and(|new| new.object.has_owners_of(&placed.object)) {
+                continue;
+            }
             let ids = placed
                 .deployers()
                 .map(|deployer| ObjectId::in_cluster(&*deployer.value));

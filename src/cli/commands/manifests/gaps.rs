@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use super::config_files::compare_config_files;
 use super::entries::DeployedSide;
 use super::environments::GroupedManifests;
 use super::files::{ChangedFiles, file_name};
@@ -13,6 +14,7 @@ use super::unread_files::{describe_file, digest_content};
 use crate::build::listing::is_chart_part;
 use crate::build::survey::EntryOrigin;
 use crate::build::unapplied::{UnappliedReason, digest_of};
+use crate::diff::handwritten::config_files::ConfigFile;
 use crate::diff::handwritten::sides::UncomparedFile;
 
 pub(super) struct ChangeGaps<'a> {
@@ -132,6 +134,13 @@ impl<'a> ChangeGaps<'a> {
         }
     }
 
+    /// Takes the files that configure a known program out of the unread files.
+    pub(super) fn take_config_files(&mut self) -> Vec<ConfigFile> {
+        let compared = compare_config_files(self.files, self.sides, self.gaps.keys().map(PathBuf::as_path));
+        self.gaps.retain(|path, _| !compared.contains_key(path));
+        compared.into_values().collect()
+    }
+
     /// Somebody may apply such a manifest by hand. Its deletion has no effect, because nothing prunes its objects.
     fn describe_unlisted(&self, side: &DeployedSide, path: &Path) -> Option<GapWording> {
         let is_compared = self.sides.iter().any(|side| side.survey.deployed.contains(path));
@@ -241,8 +250,8 @@ impl<'a> ChangeGaps<'a> {
     pub(super) fn forget_uncertain_removals(&mut self, grouped: &mut GroupedManifests) {
         let unread = self.gaps.keys().map(PathBuf::as_path);
         let doubts = RemovalDoubts::new(self.files, self.sides, self.unevaluated, unread);
-        grouped.forget_removals(|placed| {
-            let doubt = doubts.find(placed);
+        grouped.forget_removals(|placed, has_deployer| {
+            let doubt = doubts.find(placed, has_deployer);
             if let Some((file, cause)) = doubt {
                 self.add(
                     file,

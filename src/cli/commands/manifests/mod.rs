@@ -1,6 +1,7 @@
 //! `hagen diff --files`: hand-written manifests against an earlier revision.
 
 mod charts;
+mod config_files;
 mod entries;
 mod environments;
 mod failures;

@@ -6,18 +6,20 @@ use std::rc::Rc;
 
 use serde_json::Value;
 
-use super::charts::ChartReader;
+use super::charts::{ChartReader, list_package_names};
 use super::entries::{DeployedSide, ManifestRoot};
 use super::files::{ChangedFiles, file_name};
 use crate::build::deployer::find_target_namespace;
 use crate::build::listing::{has_extension, is_chart_part};
 use crate::build::repository::directory_of;
 use crate::build::survey::{EntryOrigin, SurveyedEntry};
+use crate::build::unapplied::UnappliedReason;
 use crate::build::{BuildOutput, BuildOwner, DeployedName, is_deployer};
+use crate::diagnostics::gap::GapReason;
 use crate::diff::Step;
 use crate::diff::handwritten::locate::find_span;
 use crate::diff::handwritten::sides::{FieldLocator, ManifestObject};
-use crate::document::{Node, Source, plain};
+use crate::document::{Node, Source, Span, plain};
 use crate::env::paths;
 use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::ObjectTree;
@@ -48,7 +50,7 @@ impl PlacedManifest {
     }
 
     pub(super) fn deployers(&self) -> impl Iterator<Item = &ManifestObject> {
-        std::iter::successors(self.object.deployer.as_deref(), |deployer| deployer.deployer.as_deref())
+        self.object.deployers()
     }
 
     pub(super) fn set_metadata(&mut self, key: &str, text: &str) {
@@ -100,9 +102,31 @@ impl EntryObjects {
             .or_else(|| self.find_deployer(output.owner.as_ref())?.changed_file.clone())
     }
 
-    fn add_config_maps_to(&self, reader: &mut ChartReader<'_>) {
+    fn add_referenced_to(&self, reader: &mut ChartReader<'_>) {
         for placed in &self.placed {
-            reader.add_config_map(&placed.object);
+            reader.add_referenced(&placed.object);
+        }
+    }
+
+    fn find_deployer_mut(&mut self, owner: Option<&BuildOwner>) -> Option<&mut ManifestObject> {
+        Some(&mut self.placed[*self.deployers.get(owner?)?].object)
+    }
+
+    /// Tells each deployer which of its sources were not read.
+    fn add_unread_sources(&mut self, side: &DeployedSide, entry: &SurveyedEntry) {
+        let gaps = entry.expanded.gaps.iter();
+        for gap in gaps.filter(|gap| gap.reason == GapReason::Repository) {
+            if let Some(deployer) = self.find_deployer_mut(gap.deployer.as_ref().map(|it| &it.owner)) {
+                deployer.has_other_repository = true;
+            }
+        }
+        for output in &entry.expanded.outputs {
+            let parts = output.notes.unapplied.iter();
+            let remote = parts.filter(|part| part.reason == UnappliedReason::Remote);
+            if let Some(deployer) = self.find_deployer_mut(output.owner.as_ref()) {
+                let addresses = remote.filter_map(|part| read_scalar(side, part.span));
+                deployer.remote_resources.extend(addresses);
+            }
         }
     }
 
@@ -194,16 +218,16 @@ impl<'a> ManifestConverter<'a> {
             lone_patches: self.list_lone_patches(side),
         };
 
-        // A plain file finds its ConfigMaps in other plain files. A build must not take those of another build.
+        // A plain file finds its ConfigMaps and sources in other plain files. A build must not take those of another build.
         let is_plain = |entry: &SurveyedEntry| entry.reached.len() == 1;
         let mut shared_charts = ChartReader::new(files.top, &read_file);
         for (index, entry) in side.survey.entries.iter().enumerate() {
             let mut own = self.convert_entry(side, index, &shared_charts, &mut objects.release_files);
             if is_plain(entry) {
-                own.add_config_maps_to(&mut shared_charts);
+                own.add_referenced_to(&mut shared_charts);
             } else {
                 let mut charts = ChartReader::new(files.top, &read_file);
-                own.add_config_maps_to(&mut charts);
+                own.add_referenced_to(&mut charts);
                 self.add_charts(&mut own, entry, &charts, &mut objects.release_files);
             }
             objects.entries.push(own);
@@ -212,6 +236,7 @@ impl<'a> ManifestConverter<'a> {
             if is_plain(entry) {
                 self.add_charts(own, entry, &shared_charts, &mut objects.release_files);
             }
+            own.add_unread_sources(side, entry);
             own.link_deployers();
         }
         objects
@@ -282,12 +307,7 @@ impl<'a> ManifestConverter<'a> {
         }
 
         let root = &side.roots[address.entry];
-        let object = ManifestObject {
-            value: self.share_value(node, root),
-            locate: self.trace_object(side, address),
-            deployer: None,
-            charts: Vec::new(),
-        };
+        let object = ManifestObject::new(self.share_value(node, root), self.trace_object(side, address));
         let placed = PlacedManifest {
             changed_file: objects.find_change(self.files, side, output, file),
             ..PlacedManifest::new(object, root, file)
@@ -337,6 +357,7 @@ impl<'a> ManifestConverter<'a> {
                 continue;
             }
             release_files.extend(charts.iter().flat_map(|chart| chart.files.clone()));
+            placed.object.chart_names = list_package_names(&charts);
             let owner = BuildOwner::InCluster(placed.cluster.clone(), DeployedName::of(&*placed.object.value));
             if !self.runs_programs || !entry.expanded.installed.contains(&owner) {
                 placed.object.charts = charts;
@@ -364,12 +385,9 @@ impl<'a> ManifestConverter<'a> {
     fn convert_patch(&self, side: &Rc<DeployedSide>, patch: Node) -> ManifestObject {
         let side = Rc::clone(side);
         let names = Rc::clone(&self.files.names);
-        ManifestObject {
-            value: to_value(&patch),
-            locate: Rc::new(move |steps| names.find_line(&side.repository, find_span(&patch, steps))),
-            deployer: None,
-            charts: Vec::new(),
-        }
+        let value = to_value(&patch);
+        let locate = move |steps: &[Step]| names.find_line(&side.repository, find_span(&patch, steps));
+        ManifestObject::new(value, Rc::new(locate))
     }
 }
 
@@ -382,6 +400,12 @@ fn to_value(node: &Node) -> Rc<Value> {
         metadata.remove("namespace");
     }
     Rc::new(value)
+}
+
+fn read_scalar(side: &DeployedSide, span: Span) -> Option<String> {
+    let source = side.repository.sources.get(span.file as usize)?;
+    let text = source.text.get(span.start as usize..span.end as usize)?;
+    Some(text.trim_matches(['"', '\'']).to_owned())
 }
 
 fn read_source(files: &ChangedFiles<'_>, side: &DeployedSide, path: &Path) -> Option<Source> {

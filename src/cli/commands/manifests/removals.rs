@@ -59,8 +59,12 @@ impl<'a> RemovalDoubts<'a> {
         }
     }
 
-    /// The changed file that raises a doubt, and the cause.
-    pub(super) fn find<'p>(&'p self, placed: &'p PlacedManifest) -> Option<(&'p Path, &'static str)> {
+    /// The changed file that raises a doubt, and the cause. `has_deployer` says that one of its deployers remains.
+    pub(super) fn find<'p>(
+        &'p self,
+        placed: &'p PlacedManifest,
+        has_deployer: bool,
+    ) -> Option<(&'p Path, &'static str)> {
         if self.may_be_unread(placed) {
             let file = placed.changed_file.as_deref().unwrap_or(&placed.file);
             return Some((
@@ -68,13 +72,14 @@ impl<'a> RemovalDoubts<'a> {
                 "objects have left the readable files, and an unread source may now deploy them",
             ));
         }
-        // A first overlay for staging does not end the use of its base for production.
+        // A first overlay for staging does not end the use of its base for production. But a deployer that no longer
+        // finds an object prunes it.
         let ManifestRoot::Inferred(root) = &*placed.root else {
             return None;
         };
         let overlay = self.overlaid.get(&*self.files.top.join(root));
         Some((
-            overlay.filter(|_| placed.changed_file.is_none())?,
+            overlay.filter(|_| placed.changed_file.is_none() && !has_deployer)?,
             "it renames or omits objects of a base, which may still be applied by itself",
         ))
     }

@@ -103,6 +103,7 @@ fn pair_sides(
     gaps.add_broken(&objects);
     gaps.add_unbuilt_files();
     gaps.add_unread_files(&values_files);
+    let config_files = gaps.take_config_files();
     let mut grouped = GroupedManifests::new(objects);
     gaps.add_unevaluated(&grouped, &values_files);
     gaps.forget_uncertain_removals(&mut grouped);
@@ -116,6 +117,7 @@ fn pair_sides(
     let chart_gaps = charts::list_uncompared(&environments, &|file| changed.contains(file));
     ManifestSides {
         environments,
+        config_files,
         uncompared: gaps.list_with(chart_gaps),
         broken: gaps.broken.into_iter().collect(),
         secrets: Vec::new(),

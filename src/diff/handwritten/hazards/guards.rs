@@ -4,16 +4,19 @@ use serde_json::Value;
 
 use crate::diff::handwritten::environment::IndexedEnvironment;
 use crate::diff::handwritten::fields::ObjectHazard;
-use crate::diff::handwritten::index::object_name;
-use crate::diff::handwritten::pruning::{PruneGuard, orphaning_setting};
+use crate::diff::handwritten::pruning::{PruneGuard, guard_against_pruning, orphaning_guard};
 use crate::diff::handwritten::releases::{find_owned_data, target_namespace};
-use crate::diff::handwritten::removal::{rate_lost_data, rate_removal};
 use crate::diff::handwritten::sides::ManifestObject;
 use crate::diff::{Risk, RiskRating};
-use crate::kubernetes::deployers::DeployerType;
 use crate::kubernetes::tree::ObjectTree;
 
-const DEPLOYER_FIELDS: [&str; 3] = ["prune", "deletionPolicy", "preserveResourcesOnDeletion"];
+const DEPLOYER_FIELDS: [&str; 5] = [
+    "prune",
+    "deletionPolicy",
+    "managementPolicies",
+    "preserveResourcesOnDeletion",
+    "syncOptions",
+];
 
 pub(super) fn find_lost_guard(
     environment: &IndexedEnvironment<'_>,
@@ -40,49 +43,11 @@ fn lost_annotation(old: &ManifestObject, new: &ManifestObject) -> Option<PruneGu
 }
 
 fn lost_deployer_setting(old: &ManifestObject, new: &ManifestObject) -> Option<&'static str> {
-    if old.value["spec"]["prune"] == false && new.value["spec"]["prune"] == true {
-        return Some("`prune: false`");
-    }
-    // The lack of a finalizer is Argo CD's default, and no guard that somebody has chosen.
-    orphaning_setting(old).filter(|_| old.value["kind"] != "Application" && orphaning_setting(new).is_none())
-}
-
-/// Rates an object that loses its deployer, or that passes from a deleted deployer to another one.
-pub(in crate::diff::handwritten) fn rate_other_deployer(
-    environment: &IndexedEnvironment<'_>,
-    old: &ManifestObject,
-    new: &ManifestObject,
-) -> Option<RiskRating> {
-    let Some(next) = &new.deployer else {
-        return rate_lost_deployer(environment, old);
-    };
-    let former = object_name(&environment.removed_deployer(old)?.value);
-    let next = object_name(&next.value);
-    if environment.find_guard(old).is_some() || rate_lost_data(environment, old)?.risk < Risk::Recreate {
-        return None;
-    }
-    Some(RiskRating::unrated(format!(
-        "{former} is deleted, and deletes this object with its data unless {next} takes it over first; guard the \
-         object against pruning in an earlier change"
-    )))
-}
-
-/// A file that moves into a directory such as `archive` still exists, but its deployer prunes its objects.
-fn rate_lost_deployer(environment: &IndexedEnvironment<'_>, old: &ManifestObject) -> Option<RiskRating> {
-    let former = object_name(&old.deployer.as_ref()?.value);
-    let removal = rate_removal(environment, old);
-    let loss = match removal.risk {
-        Risk::None => return None,
-        risk if risk > Risk::RollingRestart => removal.why.into_owned(),
-        // A deployer takes its own objects with it.
-        _ => {
-            DeployerType::of(&*old.value)?;
-            format!("{} is deleted with it", environment.held_data(&old.value)?)
-        }
-    };
-    Some(RiskRating::unrated(format!(
-        "{former} no longer applies this object, and the files show no other deployer; if it is pruned, {loss}"
-    )))
+    // Flux refuses a Kustomization without `prune`.
+    let has_prune = new.value["kind"] != "Kustomization" || new.value["spec"]["prune"] == true;
+    let against_pruning = guard_against_pruning(&old.value).filter(|_| guard_against_pruning(&new.value).is_none());
+    let against_deletion = orphaning_guard(&old.value).filter(|_| orphaning_guard(&new.value).is_none());
+    against_pruning.filter(|_| has_prune).or(against_deletion)
 }
 
 /// The objects of an unrendered chart are not compared, so only the release shows that they move.

@@ -1,15 +1,20 @@
-//! Changes to the datastores of operators, by their rows. CloudNativePG has rules of its own.
+//! Changes to the datastores of operators, by their rows. Most rules for CloudNativePG are those for rendered output.
 
 use serde_json::Value;
 
 use super::workloads::{rate_fewer_replicas, rate_major_change};
 use crate::diff::handwritten::fields::ObjectHazard;
-use crate::diff::handwritten::kinds::{field_names, operator_row};
-use crate::diff::handwritten::roles::keeps_data;
+use crate::diff::handwritten::kinds::{field_names, is_cloudnative_cluster, operator_row};
+use crate::diff::handwritten::roles::{DataRole, keeps_data};
+use crate::diff::handwritten::settings::{COUNT_KEYS, PAUSE_KEYS, describe_lost_instances};
+use crate::diff::handwritten::sides::ManifestObject;
+use crate::diff::handwritten::value_paths::{changed_leaves, value_at};
 use crate::diff::handwritten::versions::major_change;
+use crate::diff::path::map_keys;
 use crate::diff::{Risk, RiskRating};
 use crate::knowledge::catalog::rows::{OperatorRow, RowReplication};
 use crate::knowledge::quantities::kubernetes_quantity;
+use crate::kubernetes::deployers::DeployerType;
 use crate::kubernetes::fields::RowFields;
 use crate::kubernetes::tree::ObjectTree;
 
@@ -21,10 +26,59 @@ const SIZE_PATHS: [&str; 3] = ["resources.requests.storage", "size", "storage"];
 
 type StoreFields<'a> = RowFields<'a, Value>;
 
-pub(super) fn compare_stores(old: &Value, new: &Value) -> Vec<ObjectHazard> {
-    let Some(row) = operator_row(old) else {
-        return Vec::new();
-    };
+pub(super) fn compare_stores(old: &ManifestObject, new: &Value) -> Vec<ObjectHazard> {
+    match operator_row(&old.value) {
+        Some(row) => compare_by_row(row, &old.value, new),
+        None if is_cloudnative_cluster(&old.value) => Vec::from_iter(find_unseen_version(&old.value, new)),
+        None if drops_database(&old.value, new) => {
+            let rating = RiskRating::new(
+                Risk::DataLoss,
+                "the operator drops the database, whatever its reclaim policy is",
+            )
+            .by("keep `ensure: present`, or save its data first");
+            vec![ObjectHazard::new(&["ensure"], rating)]
+        }
+        None if old.is_release() || DeployerType::of(new).is_some() => Vec::new(),
+        None => match DataRole::of(old) {
+            Some(DataRole::Store | DataRole::Presumed(_)) => Vec::from_iter(compare_by_keys(&old.value, new)),
+            Some(DataRole::Claim | DataRole::Volume | DataRole::ClaimTemplates) | None => Vec::new(),
+        },
+    }
+}
+
+fn drops_database(old: &Value, new: &Value) -> bool {
+    let is_absent = |database: &Value| database["spec"]["ensure"] == "absent";
+    new["kind"] == "Database" && is_absent(new) && !is_absent(old)
+}
+
+/// A Cluster without an image runs the one that was the operator's default when the Cluster was created.
+fn find_unseen_version(old: &Value, new: &Value) -> Option<ObjectHazard> {
+    const IMAGE_FIELDS: [&str; 2] = ["imageName", "imageCatalogRef"];
+    let has_image = |cluster: &Value| IMAGE_FIELDS.iter().any(|field| cluster["spec"][field].is_set());
+    let why = "one revision leaves the image to the operator, so the major version may change; compare the image with \
+               `status.image` of the running Cluster";
+    (has_image(old) != has_image(new)).then(|| ObjectHazard::new(&IMAGE_FIELDS, RiskRating::unrated(why)))
+}
+
+/// For a kind without a row, only the usual keys say what a field does.
+fn compare_by_keys(old: &Value, new: &Value) -> Option<ObjectHazard> {
+    for path in changed_leaves(&[], &old["spec"], &new["spec"]) {
+        let keys = map_keys(&path);
+        let before = value_at(&old["spec"], &path);
+        let after = value_at(&new["spec"], &path);
+        if let Some(effect) = describe_lost_instances(&keys, before, after) {
+            let fields = Vec::from_iter(COUNT_KEYS.split(' ').chain(PAUSE_KEYS.split(' ')));
+            return Some(ObjectHazard::new(&fields, RiskRating::unrated(effect)));
+        }
+        if keys.last().is_some_and(|key| CLASS_KEYS.contains(key)) && before.is_string() && after.is_string() {
+            let why = "the storage class of existing volumes cannot change, and the operator may replace them";
+            return Some(ObjectHazard::new(&CLASS_KEYS, RiskRating::unrated(why)));
+        }
+    }
+    None
+}
+
+fn compare_by_row(row: &'static OperatorRow, old: &Value, new: &Value) -> Vec<ObjectHazard> {
     let before = RowFields::new(old);
     let after = RowFields::new(new);
     let mut hazards = Vec::from_iter(compare_versions(row, old, new));

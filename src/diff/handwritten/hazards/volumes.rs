@@ -4,8 +4,9 @@ use serde_json::Value;
 
 use crate::diff::handwritten::environment::IndexedEnvironment;
 use crate::diff::handwritten::fields::ObjectHazard;
-use crate::diff::handwritten::pruning::{has_flux_setting, is_forced};
+use crate::diff::handwritten::pruning::is_only_created;
 use crate::diff::handwritten::removal::is_retained;
+use crate::diff::handwritten::replacement::is_forced;
 use crate::diff::handwritten::sides::ManifestObject;
 use crate::diff::{Risk, RiskRating};
 use crate::knowledge::quantities::kubernetes_quantity;
@@ -24,16 +25,18 @@ const VOLUME_FIELDS: [&str; 6] = ["csi", "nfs", "hostPath", "local", "iscsi", "v
 
 pub(super) fn compare_volumes(
     environment: &IndexedEnvironment<'_>,
-    old: &Value,
+    old: &ManifestObject,
     new: &ManifestObject,
 ) -> Vec<ObjectHazard> {
-    // Flux only creates such an object, and applies no change to it.
-    if has_flux_setting(&new.value, "kustomize.toolkit.fluxcd.io/ssa", "IfNotPresent") {
+    if is_only_created(&new.value) {
         return Vec::new();
     }
-    match old.text("kind") {
-        "PersistentVolumeClaim" => compare_claims(environment, old, new),
-        "PersistentVolume" => compare_persistent_volumes(old, &new.value),
+    match old.value.text("kind") {
+        // The deployer may sync before it gets its new settings.
+        "PersistentVolumeClaim" => {
+            compare_claims(environment, &old.value, &new.value, is_forced(old) || is_forced(new))
+        }
+        "PersistentVolume" => compare_persistent_volumes(&old.value, &new.value),
         _ => Vec::new(),
     }
 }
@@ -46,32 +49,39 @@ fn stored_field(object: &Value, field: &str) -> Value {
     }
 }
 
-fn compare_claims(environment: &IndexedEnvironment<'_>, old: &Value, new: &ManifestObject) -> Vec<ObjectHazard> {
+fn compare_claims(
+    environment: &IndexedEnvironment<'_>,
+    old: &Value,
+    new: &Value,
+    is_forced: bool,
+) -> Vec<ObjectHazard> {
     // The server has written the default class into a PVC that named none.
     let class = environment.old.storage_class(old).at("metadata.name");
-    let names_same_class = class.is_set() && class == new.value.at("spec.storageClassName");
+    let names_same_class = class.is_set() && class == new.at("spec.storageClassName");
 
     let mut hazards = Vec::new();
     for field in CLAIM_FIELDS {
         let is_default = field == "storageClassName" && names_same_class;
-        if !is_default && stored_field(old, field) != stored_field(&new.value, field) {
-            let rating = refusal_rating(new, &format!("`{field}` of a bound PVC cannot change"));
+        if !is_default && stored_field(old, field) != stored_field(new, field) {
+            let rating = refusal_rating(&format!("`{field}` of a bound PVC cannot change"), is_forced);
             hazards.push(ObjectHazard::new(&[field], rating));
         }
     }
-    let refusal = find_refused_size(environment, old, &new.value);
-    hazards.extend(refusal.map(|cause| ObjectHazard::new(&["storage"], refusal_rating(new, cause))));
+
+    let size = |claim: &Value| kubernetes_quantity(&claim.at("spec.resources.requests.storage").literal());
+    let rating = match size(old).zip(size(new)) {
+        Some((before, after)) if after < before => Some(refusal_rating("a PVC cannot shrink", is_forced)),
+        // The answer to this is "Forbidden", on which no deployer replaces an object.
+        Some((before, after)) if after > before => {
+            find_refused_growth(environment, new).map(|cause| refusal_rating(cause, false))
+        }
+        Some(_) | None => None,
+    };
+    hazards.extend(rating.map(|rating| ObjectHazard::new(&["storage"], rating)));
     hazards
 }
 
-fn find_refused_size(environment: &IndexedEnvironment<'_>, old: &Value, new: &Value) -> Option<&'static str> {
-    let size = |claim: &Value| kubernetes_quantity(&claim.at("spec.resources.requests.storage").literal());
-    let before = size(old)?;
-    let after = size(new)?;
-    if after <= before {
-        return (after < before).then_some("a PVC cannot shrink");
-    }
-
+fn find_refused_growth(environment: &IndexedEnvironment<'_>, new: &Value) -> Option<&'static str> {
     let class = environment.new.storage_class(new);
     let is_static = !new.text("spec.volumeName").is_empty() || new["spec"]["storageClassName"] == "";
     if class["allowVolumeExpansion"] == true {
@@ -83,8 +93,8 @@ fn find_refused_size(environment: &IndexedEnvironment<'_>, old: &Value, new: &Va
     }
 }
 
-fn refusal_rating(claim: &ManifestObject, cause: &str) -> RiskRating {
-    let rating = if is_forced(claim) {
+fn refusal_rating(cause: &str, is_forced: bool) -> RiskRating {
+    let rating = if is_forced {
         let why = format!("{cause}, so the forced sync deletes the PVC with its data and creates a new one");
         RiskRating::new(Risk::DataLoss, why)
     } else {

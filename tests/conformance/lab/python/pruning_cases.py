@@ -194,7 +194,7 @@ def forced_changes() -> Iterator[Scenario]:
         deleted = always(Fate.DELETED)
         yield Scenario(f"{way}: a Cluster against its schema", history, schema, deleted, DATABASES, error="Unsupported value")
         yield Scenario(f"{way}: a Cluster against a CEL rule", history, rule, deleted, DATABASES, error="icuLocale is only available")
-        yield Scenario(f"{way}: a Cluster against a policy", history, policy, deleted, DATABASES, error="denied request", unjudged=NOT_IN_FILES)
+        yield Scenario(f"{way}: a Cluster against a policy", history, policy, deleted, DATABASES, error="denied request")
 
 
 def limits_of_force() -> Iterator[Scenario]:

@@ -1,0 +1,186 @@
+//! Finds the operators, storage and Secrets that a change takes away from the data and the backups that remain.
+//!
+//! `demands` reads what an object needs, and `offers` what it provides. Only a need that the files met before the
+//! change can be lost, because anything else may come from outside the repository.
+
+mod demands;
+mod offers;
+pub(super) mod programs;
+
+use std::collections::BTreeMap;
+
+use super::backups::ComparedBackup;
+use super::environment::IndexedEnvironment;
+use super::index::{IndexedSide, object_name};
+use super::pods::{PersistentServer, read_lasting_pod};
+use super::releases::takes_backups;
+use super::roles::DataRole;
+use super::sides::ManifestObject;
+use crate::diff::{Risk, RiskRating};
+use demands::{NeededKind, NeededObject, NeededProgram, ObjectDemands};
+use offers::ObjectOffers;
+use programs::{ProgramOffer, ProgramPart};
+
+const SAFE_ORDER: &str = "merge the removal or migration of what needs it first, then this change";
+
+/// An object with data, or a backup.
+#[derive(Clone, Copy)]
+struct Dependent<'a> {
+    object: &'a ManifestObject,
+    is_backup: bool,
+}
+
+impl<'a> Dependent<'a> {
+    fn of(object: &'a ManifestObject, side: &IndexedSide<'_>) -> Option<Self> {
+        let runs_server =
+            read_lasting_pod(&object.value).is_some_and(|pod| !PersistentServer::find_all(&pod).is_empty());
+        let has_data = runs_server || DataRole::of(object).is_some();
+        let is_backup = !has_data
+            && (!ComparedBackup::read_all(&object.value, side).is_empty() || object.charts.iter().any(takes_backups));
+        (has_data || is_backup).then_some(Self { object, is_backup })
+    }
+
+    fn name(self) -> String {
+        object_name(&self.object.value)
+    }
+}
+
+/// What is needed and provided after the change. Each need has the first object that depends on it.
+#[derive(Default)]
+pub(super) struct RemainingNeeds<'a> {
+    needed_objects: BTreeMap<NeededObject, Dependent<'a>>,
+    needed_programs: BTreeMap<NeededProgram, Dependent<'a>>,
+    offered_objects: BTreeMap<NeededObject, Vec<&'a ManifestObject>>,
+    offered_programs: Vec<(ProgramOffer, &'a ManifestObject)>,
+}
+
+impl<'a> RemainingNeeds<'a> {
+    pub(super) fn find(old: &IndexedSide<'a>, new: &IndexedSide<'a>) -> Self {
+        let mut needs = Self::default();
+        for &object in new.objects.values() {
+            let offers = ObjectOffers::read(object);
+            for offered in offers.objects {
+                needs.offered_objects.entry(offered).or_default().push(object);
+            }
+            let programs = offers.programs.into_iter();
+            needs.offered_programs.extend(programs.map(|offer| (offer, object)));
+        }
+
+        // Data comes first, so that a message names the database rather than its schedule.
+        let mut dependents = Vec::from_iter(new.objects.values().filter_map(|object| Dependent::of(object, new)));
+        dependents.sort_by_key(|dependent| dependent.is_backup);
+        for dependent in dependents {
+            needs.add_demands(ObjectDemands::read(dependent.object, [old, new]), dependent, [old, new]);
+        }
+        needs
+    }
+
+    /// A provider passes its own programs on: a StorageClass needs its driver, and an ExternalSecret its operator.
+    fn add_demands(&mut self, demands: ObjectDemands, dependent: Dependent<'a>, sides: [&IndexedSide<'a>; 2]) {
+        let mut programs = demands.programs;
+        for needed in demands.objects {
+            if self.needed_objects.contains_key(&needed) {
+                continue;
+            }
+            let providers = self.offered_objects.get(&needed).into_iter().flatten();
+            programs.extend(providers.flat_map(|provider| ObjectDemands::read(provider, sides).programs));
+            self.needed_objects.insert(needed, dependent);
+        }
+        for program in programs {
+            self.needed_programs.entry(program).or_insert(dependent);
+        }
+    }
+
+    /// The needs that a program meets, apart from those of the object that installs it.
+    fn served_by<'s>(
+        &'s self,
+        offer: &'s ProgramOffer,
+        provider: &'s ManifestObject,
+    ) -> impl Iterator<Item = (&'s NeededProgram, &'s Dependent<'a>)> {
+        let needs = self.needed_programs.iter();
+        needs.filter(|(need, dependent)| offer.serves(&need.identifier) && !dependent.object.has_id_of(provider))
+    }
+}
+
+impl IndexedEnvironment<'_> {
+    /// Rates an object that stops providing something that is still needed. `new` is `None` if it is deleted.
+    pub(super) fn rate_lost_provider(&self, old: &ManifestObject, new: Option<&ManifestObject>) -> Option<RiskRating> {
+        let before = ObjectOffers::read(old);
+        let after = new.map(ObjectOffers::read).unwrap_or_default();
+        let mut programs = before.programs.iter().filter(|offer| !after.programs.contains(offer));
+        let mut objects = before.objects.iter().filter(|offer| !after.objects.contains(offer));
+        programs
+            .find_map(|offer| self.rate_lost_program(old, offer))
+            .or_else(|| objects.find_map(|offer| self.rate_lost_object(old, offer)))
+    }
+
+    /// Rates a release that is uninstalled, even if the program is installed again at once.
+    pub(super) fn rate_uninstalled_provider(&self, release: &ManifestObject) -> Option<RiskRating> {
+        if !release.is_release() {
+            return None;
+        }
+        let offers = ObjectOffers::read(release).programs;
+        let mut needs = offers.iter().flat_map(|offer| self.needs().served_by(offer, release));
+        let (need, dependent) = needs.next()?;
+        Some(RiskRating::unrated(format!(
+            "{} is uninstalled while {} needs it, which may delete its CRDs with all their objects",
+            need.describe(),
+            dependent.name()
+        )))
+    }
+
+    fn rate_lost_program(&self, provider: &ManifestObject, offer: &ProgramOffer) -> Option<RiskRating> {
+        let mut needs = self.needs().served_by(offer, provider);
+        let (need, dependent) = needs.find(|(need, _)| !self.has_successor(provider, offer, need))?;
+        let dependent = dependent.name();
+        // Only the name of a chart or an image says that it is this program, so the user can accept the change.
+        Some(RiskRating::unrated(match offer.part {
+            ProgramPart::Definitions => format!(
+                "the CRDs of `{}` are removed while {dependent} needs them, which deletes every object of their \
+                 kinds; {SAFE_ORDER}",
+                need.identifier
+            ),
+            ProgramPart::Controller => format!(
+                "{} is removed while {dependent} needs it, so {}; {SAFE_ORDER}",
+                need.describe(),
+                need.role.effect_of_loss()
+            ),
+        }))
+    }
+
+    /// An object that was there before must be a second installation. A toolbox has the image of its operator too.
+    fn has_successor(&self, provider: &ManifestObject, lost: &ProgramOffer, need: &NeededProgram) -> bool {
+        self.needs().offered_programs.iter().any(|(offer, other)| {
+            let former = self.old.counterpart(&other.value);
+            let is_added = former.is_none_or(|former| !ObjectOffers::read(former).programs.contains(offer));
+            let is_twin = offer == lost && !other.has_id_of(provider) && other.is_release() == provider.is_release();
+            offer.part == lost.part && offer.serves(&need.identifier) && (is_added || is_twin)
+        })
+    }
+
+    fn rate_lost_object(&self, provider: &ManifestObject, lost: &NeededObject) -> Option<RiskRating> {
+        let needs = self.needs();
+        let dependent = needs.needed_objects.get(lost)?;
+        let mut remaining = needs.offered_objects.get(lost).into_iter().flatten();
+        if remaining.any(|other| !other.has_id_of(provider)) || dependent.object.has_id_of(provider) {
+            return None;
+        }
+
+        let (risk, effect) = match lost.kind {
+            _ if dependent.is_backup => (Risk::DataLoss, "its backups fail"),
+            NeededKind::VolumeSnapshotClass => (Risk::DataLoss, "its snapshots fail"),
+            NeededKind::Secret => (Risk::Outage, "its pods cannot start, or its logins and backups fail"),
+            NeededKind::StorageClass => (Risk::Outage, "its volumes can neither grow nor be created again"),
+            NeededKind::ImageCatalog | NeededKind::ClusterImageCatalog => {
+                (Risk::Outage, "the operator no longer reconciles it")
+            }
+        };
+        let why = format!(
+            "the {} `{}` is deleted while {} needs it, so {effect}",
+            lost.kind.name(),
+            lost.name,
+            dependent.name()
+        );
+        Some(RiskRating::new(risk, why).by(SAFE_ORDER))
+    }
+}
