@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::needs::programs::find_operated_group;
-use super::sides::UnrenderedChart;
+use super::sides::{ChartPackage, UnrenderedChart};
 use super::value_paths::{child_path, child_values, last_name, parent_path, path_prefixes, value_at};
 use crate::diff::Step;
 use crate::diff::path::format_path;
@@ -92,8 +92,12 @@ fn engine_name(chart: &str) -> &str {
 }
 
 fn is_database_chart(name: &str) -> bool {
-    let runs_in_memory = chart_engine(name).is_some_and(|engine| engine.runs_in_memory);
-    is_engine_name(engine_name(name)) && !runs_in_memory || find_operated_group(name).is_some()
+    is_engine_name(engine_name(name)) && !chart_engine(name).is_some_and(|engine| engine.runs_in_memory)
+}
+
+/// Operators have charts with names such as `cluster` and `tenant`, which a local chart may have by chance.
+fn is_database_package(package: &ChartPackage) -> bool {
+    is_database_chart(&package.name) || !package.is_local && find_operated_group(&package.name).is_some()
 }
 
 /// The data that the values show. Whatever is turned off is left out.
@@ -110,11 +114,11 @@ impl<'a> ChartData<'a> {
     pub(super) fn read(chart: &'a UnrenderedChart) -> Self {
         let mut data = Self::default();
         data.visit(&[], &chart.values);
-        if is_database_chart(&chart.name) {
+        if is_database_chart(&chart.name) || chart.packages.first().is_some_and(is_database_package) {
             data.databases.push(Vec::new());
         }
         // A local chart may only wrap the chart of a database, and say nothing about it in its values.
-        for dependency in chart.packages.iter().skip(1).filter(|it| is_database_chart(&it.name)) {
+        for dependency in chart.packages.iter().skip(1).filter(|it| is_database_package(it)) {
             let path = vec![Step::Key(dependency.name.clone())];
             if find_off_switch(&chart.values, &path).is_none() && !data.databases.contains(&path) {
                 data.databases.push(path);

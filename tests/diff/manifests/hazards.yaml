@@ -226,6 +226,8 @@ objects:
         save 60 1
         maxmemory-policy noeviction
         loglevel notice
+  sample: |
+    {apiVersion: v1, kind: Secret, metadata: {name: restic, namespace: shop}}
   flux: |
     apiVersion: kustomize.toolkit.fluxcd.io/v1
     kind: Kustomization
@@ -462,11 +464,17 @@ needs:
   - {with: cluster controller, edit: ["name: controller => name: manager", "1.31.0 => 1.31.1"], risk: rolling-restart}
   - {with: cluster kustomization flux, edit: ["- https => # https"], risk: data-loss, says: the operator of}
   - {with: cluster kustomization flux, edit: ["v1.31.0 => v1.31.1"], risk: none}
+  - {with: cluster operator, edit: ["0.26.0}} => 0.26.0}}\n  values: {crds: {create: false}}"], risk: data-loss, says: values.crds.create}
+  - {with: cluster operator, edit: ["0.26.0}} => 0.26.0}}\n  values: {installCRDs: false}"], risk: data-loss}
+  - {with: cluster operator, edit: ["0.26.0}} => 0.26.0}}\n  values: {crds: {create: true}}"], risk: reload}
+  - {with: claim volume, given: *bound, remove: volume, risk: outage, says: the PersistentVolume `share`}
   - {with: claim class, remove: class, risk: outage, says: the StorageClass `fast`}
   - {with: claim class, given: ["storageClassName: fast => storageClassName: slow"], remove: class, risk: reload}
   - {with: volsync login, remove: login, risk: data-loss, says: the Secret `restic`}
   - {with: volsync login, edit: ["name: restic => name: other"], risk: data-loss}
   - {with: volsync login, edit: ["name: login => name: offsite"], risk: reload}
+  - {with: volsync sample, remove: sample, risk: data-loss}
+  - {with: volsync sample flux, remove: sample, risk: reload}
   - {with: claim login, remove: login, risk: reload}
   - {with: alerts, remove: alerts, risk: outage, says: no alert is left}
   - {with: alerts, edit: ["Down => Gone"], risk: reload}

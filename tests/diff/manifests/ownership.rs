@@ -191,6 +191,8 @@ spec: {url: 'https://git.example.invalid/modules'}
         shell.write("k8s/cluster/modules.yaml", source);
         shell.write("k8s/cluster/postgres.yaml", &remote.replace("true", prunes));
         commit_all(&shell);
+        shell.edit("k8s/cluster/postgres.yaml", "k8s/postgres", "k8s/mysql");
+        gate(&shell, "").exits(status);
         remove(&shell, "k8s/cluster/postgres.yaml");
         assert_in_every_mode(&shell, status, "Kustomization flux-system/postgres");
     }

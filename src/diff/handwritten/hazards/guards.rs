@@ -63,6 +63,19 @@ pub(super) fn find_moved_release(old: &ManifestObject, new: &ManifestObject) -> 
     ))
 }
 
+/// The objects of another repository are not compared, so only their deployer shows that they are exchanged.
+pub(super) fn find_exchanged_source(old: &ManifestObject, new: &ManifestObject) -> Option<ObjectHazard> {
+    const PATHS: [&str; 4] = ["path", "source.path", "targetNamespace", "destination.namespace"];
+    let is_kept = guard_against_pruning(&old.value).is_some();
+    if !old.has_other_repository || old.is_release() || is_kept {
+        return None;
+    }
+    let [before, after] = [old, new].map(|deployer| PATHS.map(|path| deployer.value["spec"].text(path)));
+    let why = "the objects that it deployed from another repository may be pruned, and hagen cannot tell whether they \
+               have data";
+    (before != after).then(|| ObjectHazard::new(&["path", "targetNamespace", "destination"], RiskRating::unrated(why)))
+}
+
 /// A change from `server` to `name` may mean the same cluster, so only another value of the same field counts.
 pub(super) fn find_other_cluster(
     environment: &IndexedEnvironment<'_>,

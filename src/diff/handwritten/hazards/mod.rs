@@ -25,6 +25,7 @@ pub(super) fn find_hazards(
     hazards.extend(environment.find_backup_hazard(&old.value, &new.value));
     hazards.extend(guards::find_lost_guard(environment, old, new));
     hazards.extend(guards::find_moved_release(old, new));
+    hazards.extend(guards::find_exchanged_source(old, new));
     hazards.extend(guards::find_other_cluster(environment, &old.value, &new.value));
     hazards.extend(find_forced_chart(old, new));
     let lost_alerts = environment.rate_lost_alerts(&old.value, &new.value);

@@ -19,6 +19,7 @@ const SECRET_WORDS: &str = "credential credentials repository secret secrets";
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum NeededKind {
     Secret,
+    PersistentVolume,
     StorageClass,
     VolumeSnapshotClass,
     ImageCatalog,
@@ -26,8 +27,9 @@ pub(super) enum NeededKind {
 }
 
 impl NeededKind {
-    const ALL: [Self; 5] = [
+    const ALL: [Self; 6] = [
         Self::Secret,
+        Self::PersistentVolume,
         Self::StorageClass,
         Self::VolumeSnapshotClass,
         Self::ImageCatalog,
@@ -41,6 +43,7 @@ impl NeededKind {
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Secret => "Secret",
+            Self::PersistentVolume => "PersistentVolume",
             Self::StorageClass => "StorageClass",
             Self::VolumeSnapshotClass => "VolumeSnapshotClass",
             Self::ImageCatalog => "ImageCatalog",
@@ -56,6 +59,7 @@ impl NeededKind {
             "key" => None,
             "name" if holder["kind"].is_string() => Self::parse(holder.text("kind")),
             "name" if selects_entry || holder["type"] == "secret" => Some(Self::Secret),
+            "volumeName" => Some(Self::PersistentVolume),
             "volumeSnapshotClassName" | "className" => Some(Self::VolumeSnapshotClass),
             _ if is_class_key(key) || key == "class" => Some(Self::StorageClass),
             _ if has_word(key, SECRET_WORDS) || has_word(holder_key, SECRET_WORDS) => Some(Self::Secret),
@@ -76,7 +80,10 @@ impl NeededObject {
     pub(super) fn new(kind: NeededKind, namespace: &str, name: &str) -> Self {
         let namespace = match kind {
             NeededKind::Secret | NeededKind::ImageCatalog => namespace,
-            NeededKind::StorageClass | NeededKind::VolumeSnapshotClass | NeededKind::ClusterImageCatalog => "",
+            NeededKind::PersistentVolume
+            | NeededKind::StorageClass
+            | NeededKind::VolumeSnapshotClass
+            | NeededKind::ClusterImageCatalog => "",
         };
         Self {
             kind,

@@ -18,7 +18,7 @@ use super::roles::DataRole;
 use super::sides::ManifestObject;
 use crate::diff::{Risk, RiskRating};
 use demands::{NeededKind, NeededObject, NeededProgram, ObjectDemands};
-use offers::ObjectOffers;
+use offers::{ObjectOffers, find_definitions_switch};
 use programs::{ProgramOffer, ProgramPart};
 
 const SAFE_ORDER: &str = "merge the removal or migration of what needs it first, then this change";
@@ -112,6 +112,27 @@ impl IndexedEnvironment<'_> {
         programs
             .find_map(|offer| self.rate_lost_program(old, offer))
             .or_else(|| objects.find_map(|offer| self.rate_lost_object(old, offer)))
+            .or_else(|| self.rate_dropped_definitions(old, new?))
+    }
+
+    /// Helm deletes the CRDs that a chart no longer renders, even if another release brings them.
+    fn rate_dropped_definitions(&self, old: &ManifestObject, new: &ManifestObject) -> Option<RiskRating> {
+        let mut charts = old.charts.iter().zip(&new.charts);
+        let switch = charts.find_map(|(before, after)| find_definitions_switch(before, after))?;
+        let (need, dependent) = self.find_served(old)?;
+        Some(RiskRating::unrated(format!(
+            "with `{switch}` turned off, Helm may delete the CRDs of `{}`, and so {}; merge the annotation \
+             `helm.sh/resource-policy: keep` on those CRDs first, then this change",
+            need.identifier,
+            dependent.name()
+        )))
+    }
+
+    /// The first need that a release meets.
+    fn find_served(&self, release: &ManifestObject) -> Option<(NeededProgram, Dependent<'_>)> {
+        let offers = ObjectOffers::read(release).programs;
+        let mut needs = offers.iter().flat_map(|offer| self.needs().served_by(offer, release));
+        needs.next().map(|(need, dependent)| (need.clone(), *dependent))
     }
 
     /// Rates a release that is uninstalled, even if the program is installed again at once.
@@ -119,9 +140,7 @@ impl IndexedEnvironment<'_> {
         if !release.is_release() {
             return None;
         }
-        let offers = ObjectOffers::read(release).programs;
-        let mut needs = offers.iter().flat_map(|offer| self.needs().served_by(offer, release));
-        let (need, dependent) = needs.next()?;
+        let (need, dependent) = self.find_served(release)?;
         Some(RiskRating::unrated(format!(
             "{} is uninstalled while {} needs it, which may delete its CRDs with all their objects",
             need.describe(),
@@ -165,11 +184,16 @@ impl IndexedEnvironment<'_> {
         if remaining.any(|other| !other.has_id_of(provider)) || dependent.object.has_id_of(provider) {
             return None;
         }
+        // Beside deployers, a Secret that none of them applies is a sample, or was applied by hand. Nothing prunes it.
+        if lost.kind == NeededKind::Secret && provider.deployer.is_none() && dependent.object.deployer.is_some() {
+            return None;
+        }
 
         let (risk, effect) = match lost.kind {
             _ if dependent.is_backup => (Risk::DataLoss, "its backups fail"),
             NeededKind::VolumeSnapshotClass => (Risk::DataLoss, "its snapshots fail"),
             NeededKind::Secret => (Risk::Outage, "its pods cannot start, or its logins and backups fail"),
+            NeededKind::PersistentVolume => (Risk::Outage, "new pods may be unable to mount its volume"),
             NeededKind::StorageClass => (Risk::Outage, "its volumes can neither grow nor be created again"),
             NeededKind::ImageCatalog | NeededKind::ClusterImageCatalog => {
                 (Risk::Outage, "the operator no longer reconciles it")

@@ -4,9 +4,14 @@ use serde_json::Value;
 
 use super::demands::{NeededKind, NeededObject};
 use super::programs::ProgramOffer;
+use crate::diff::Step;
+use crate::diff::handwritten::chart_data::format_values_path;
 use crate::diff::handwritten::pods::read_lasting_pod;
-use crate::diff::handwritten::sides::ManifestObject;
+use crate::diff::handwritten::sides::{ManifestObject, UnrenderedChart};
+use crate::diff::handwritten::value_paths::{changed_leaves, last_name, value_at};
+use crate::diff::path::map_keys;
 use crate::knowledge::image::ImageName;
+use crate::knowledge::keys::has_word;
 use crate::kubernetes::data_hints::is_class_key;
 use crate::kubernetes::tree::ObjectTree;
 
@@ -86,6 +91,19 @@ fn collect_class_names<'a>(values: &'a Value, names: &mut Vec<&'a str>) {
             collect_class_names(value, names);
         }
     }
+}
+
+/// The value that a change turns off, so that a chart no longer installs or keeps its CRDs.
+pub(super) fn find_definitions_switch(old: &UnrenderedChart, new: &UnrenderedChart) -> Option<String> {
+    let is_switch = |path: &[Step]| {
+        let keys = map_keys(path);
+        keys.iter()
+            .any(|key| has_word(key, "crd crds") || key.ends_with("CRDs"))
+            && has_word(last_name(path), "create enabled install keep")
+    };
+    let mut changed = changed_leaves(&[], &old.values, &new.values).into_iter();
+    let path = changed.find(|path| value_at(&new.values, path) == false && is_switch(path))?;
+    Some(format_values_path(&path))
 }
 
 /// The names of the charts, images and remote manifests that an object runs or installs.
