@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use globset::{Glob, GlobSet};
 
+use super::argo_variables::expand_build_variables;
 use super::deployer::FoundDeployer;
 use super::kustomization::{edit_from, remove_missing_components};
 use super::listing::{WalkStep, find_kustomization, has_extension, is_chart, walk};
@@ -294,7 +295,8 @@ fn translate_helm(
     let object = helm.child("valuesObject");
     release.add_inline_values(if object.is_set() { object } else { helm.child("values") });
     for parameter in helm.child("parameters").items() {
-        add_parameter(&mut release, parameter);
+        let value = expand_build_variables(parameter.text("value"), &deployer.object, source);
+        add_parameter(&mut release, parameter, value);
     }
     Ok(BuildRequest::Chart {
         release,
@@ -302,16 +304,15 @@ fn translate_helm(
     })
 }
 
-fn add_parameter(release: &mut ChartRelease, parameter: &Node) {
+fn add_parameter(release: &mut ChartRelease, parameter: &Node, value: String) {
     let option = if is_true(parameter, "forceString") {
         "set-string"
     } else {
         "set"
     };
-    let value = parameter.text("value");
     // Helm splits at commas. Argo CD allows that only inside a list.
     let value = if value.starts_with('{') {
-        value.to_owned()
+        value
     } else {
         value.replace(',', "\\,")
     };

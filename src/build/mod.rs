@@ -14,6 +14,7 @@
 
 mod application_set;
 mod argo;
+mod argo_variables;
 mod batch;
 mod built_in;
 mod chart_address;
@@ -68,6 +69,7 @@ pub(crate) mod survey;
 mod translate;
 pub(crate) mod unapplied;
 
+pub(crate) use argo_variables::expand_build_variables;
 pub(crate) use built_in::OverlayEdits;
 pub(crate) use chart_directory::ChartDirectory;
 pub(crate) use deployer::is_deployer;

@@ -297,3 +297,49 @@ fn a_finding_points_at_the_value_that_set_the_field_or_else_at_the_release() {
         assert!(lines.contains(&found["line"].as_u64().unwrap()), "{template}: {found}");
     }
 }
+
+/// An Application called `app` whose chart gets one parameter.
+fn with_parameter(name: &str, value: &str) -> String {
+    let parameters = format!("    helm: {{parameters: [{{name: {name}, value: '{value}'}}]}}\n");
+    application("app", URL, "db", "1.0.0") + &parameters
+}
+
+#[test]
+fn helm_gets_parameters_with_the_build_variables_of_argo_cd() {
+    for (written, expected) in [
+        ("$ARGOCD_APP_NAME-data", "app-data"),
+        (
+            "${ARGOCD_APP_NAMESPACE}_$ARGOCD_APP_SOURCE_TARGET_REVISION",
+            "shop_1.0.0",
+        ),
+        ("$$ARGOCD_APP_NAME", "$ARGOCD_APP_NAME"),
+        ("a$OTHER.$1b.$.$", "a.b.$.$"),
+        ("$ARGOCD_APP_REVISION", "hagen-unknown-argocd-app-revision"),
+    ] {
+        let shell = repository("1.0.0");
+        write_archive(&shell, "charts/db-1.0.0.tgz", &manifest("1.0.0"));
+        shell.write("repo/cluster/app.yaml", &with_parameter("claim", written));
+        run(&shell, CHECK).exits(0);
+        let calls = shell.read("calls");
+        let wanted = format!("--set=claim={expected}");
+        assert!(
+            calls.split_whitespace().any(|word| word == wanted),
+            "{written}: {calls}"
+        );
+    }
+}
+
+#[test]
+fn the_values_of_an_unrendered_chart_have_the_build_variables_too() {
+    let shell = Shell::empty();
+    shell.write("app.yaml", &with_parameter("persistence.existingClaim", "app-data"));
+    for command in ["init -q", "add .", "commit -qm state"] {
+        shell.git(command).exits(0);
+    }
+    let gate = "diff --files . --against git:HEAD --max-risk rolling-restart";
+
+    shell.edit("app.yaml", "app-data", "$ARGOCD_APP_NAME-data");
+    shell.run(gate).exits(0).lacks("no longer mount");
+    shell.edit("app.yaml", "$ARGOCD_APP_NAME", "$ARGOCD_APP_NAMESPACE");
+    shell.run(gate).exits(1).prints("no longer mount");
+}

@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use serde_json::{Value, json};
 
+use crate::build::expand_build_variables;
 use crate::diff::Step;
 use crate::diff::handwritten::locate::find_span;
 use crate::diff::handwritten::sides::{
@@ -93,6 +94,17 @@ impl LocatedValue {
         Self {
             value,
             locate: Rc::new(locate_in_file),
+        }
+    }
+
+    /// The value of a Helm parameter as Argo CD passes it for one source of an Application.
+    fn expand_variables(self, application: &Value, source: &Value) -> Self {
+        let Some(written) = self.value.as_str() else {
+            return self;
+        };
+        Self {
+            value: Rc::new(expand_build_variables(written, application, source).into()),
+            locate: self.locate,
         }
     }
 
@@ -318,14 +330,13 @@ impl<'a> ChartReader<'a> {
         if sources.is_empty() {
             sources.push(application.field("spec.source"));
         }
-        let name = application.value.text("metadata.name");
         sources
             .iter()
-            .filter_map(|source| self.read_argo_source(name, source))
+            .filter_map(|source| self.read_argo_source(&application.value, source))
             .collect()
     }
 
-    fn read_argo_source(&self, application: &str, source: &LocatedValue) -> Option<UnrenderedChart> {
+    fn read_argo_source(&self, application: &Value, source: &LocatedValue) -> Option<UnrenderedChart> {
         let helm = source.field("helm");
         let directory = source.value["path"].as_str().map(|path| self.top.join(path));
         let read_local = |file: &str| self.read(&directory.as_ref()?.join(file));
@@ -349,9 +360,12 @@ impl<'a> ChartReader<'a> {
         let object = Some(helm.field("valuesObject")).filter(|object| object.value.is_set());
         layers.push(object.unwrap_or_else(|| helm.field("values").parse_text()));
         for parameter in helm.field("parameters").items() {
-            layers.push(parameter.field("value").into_parameter(parameter.value.text("name")));
+            let value = parameter.field("value").expand_variables(application, &source.value);
+            layers.push(value.into_parameter(parameter.value.text("name")));
         }
-        let release = helm.value["releaseName"].as_str().unwrap_or(application);
+        let release = helm.value["releaseName"]
+            .as_str()
+            .unwrap_or(application.text("metadata.name"));
         let packages = match local_chart.as_ref().filter(|_| source.value["chart"].is_null()) {
             Some(description) => local_packages(description),
             None => vec![remote_package(chart, source.field("targetRevision"))],
