@@ -11,7 +11,9 @@ use super::inventory::DeployedInventory;
 use super::nodes::scalars;
 use super::output::BuildOutput;
 use super::part::BuiltPart;
-use super::record::{BuildAssumption, BuildError, BuildGap, BuildOwner, BuildRecord, RENDER_YOURSELF};
+use super::record::{
+    BuildAssumption, BuildError, BuildGap, BuildOwner, BuildRecord, RENDER_YOURSELF, UndefinedVariable,
+};
 use super::references::ENCRYPTED;
 use super::release::RemoteChart;
 use super::repository::is_refusal;
@@ -26,6 +28,7 @@ pub(crate) struct ExpandedEntry {
     pub outputs: Vec<BuildOutput>,
     pub gaps: Vec<BuildGap>,
     pub assumptions: Vec<BuildAssumption>,
+    pub undefined_variables: Vec<UndefinedVariable>,
     pub missing_charts: BTreeSet<RemoteChart>,
     /// The values of Secrets, which reports must mask.
     pub secrets: BTreeSet<String>,
@@ -78,6 +81,7 @@ impl ExpandedEntry {
     fn take_record(&mut self, part: &mut BuiltPart) {
         self.inputs.extend(&part.record.inputs);
         self.excluded_directories.append(&mut part.record.excluded_directories);
+        self.undefined_variables.append(&mut part.record.undefined_variables);
         self.secrets.extend(std::mem::take(&mut part.record.secrets));
         self.missing_charts
             .extend(std::mem::take(&mut part.record.missing_charts));

@@ -68,6 +68,7 @@ mod surroundings;
 pub(crate) mod survey;
 mod translate;
 pub(crate) mod unapplied;
+mod undefined_variables;
 
 pub(crate) use argo_variables::expand_build_variables;
 pub(crate) use built_in::OverlayEdits;
@@ -83,4 +84,6 @@ pub(crate) use references::{DeployedName, ReferencedObjects};
 pub(crate) use repository::BuildRepository;
 pub(crate) use revision::FormerFiles;
 pub(crate) use runner::{BuildEngine, BuildRunner};
+pub(crate) use substitution::list_required_variables;
 pub(crate) use translate::find_lone_release;
+pub(crate) use undefined_variables::find_undefined_variables;

@@ -131,6 +131,18 @@ pub(crate) struct BuildAssumption {
     pub text: String,
 }
 
+/// A variable without a default that no source of its Flux Kustomization defines.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct UndefinedVariable {
+    /// The value that uses the variable.
+    pub value: Span,
+    pub name: String,
+    /// The name of the object that has the value.
+    pub object: Span,
+    /// The name of the Flux Kustomization.
+    pub deployer: Span,
+}
+
 /// The facts about a build that hold whether or not it gives an output.
 #[derive(Clone, Default)]
 pub(crate) struct BuildRecord {
@@ -144,6 +156,7 @@ pub(crate) struct BuildRecord {
     pub secrets: BTreeSet<String>,
     pub gaps: Vec<BuildGap>,
     pub assumptions: Vec<BuildAssumption>,
+    pub undefined_variables: Vec<UndefinedVariable>,
     pub missing_charts: BTreeSet<RemoteChart>,
     /// The names of the `helmCharts` that were left out, each with its gap.
     pub omitted_charts: Vec<(String, BuildGap)>,
@@ -169,6 +182,7 @@ impl BuildRecord {
         self.secrets.extend(other.secrets);
         self.gaps.extend(other.gaps);
         self.assumptions.extend(other.assumptions);
+        self.undefined_variables.extend(other.undefined_variables);
         self.missing_charts.extend(other.missing_charts);
         self.omitted_charts.extend(other.omitted_charts);
         self.omitted_dependencies.extend(other.omitted_dependencies);

@@ -7,7 +7,7 @@ use super::nodes::{scalars, span_at};
 use super::output::TracedObjects;
 use super::printed::parse_objects;
 use super::program::MAX_OUTPUT_MIB;
-use super::record::{BuildGap, BuildRecord};
+use super::record::{BuildGap, BuildRecord, UndefinedVariable};
 use super::references::{DeployedName, ReferencedObjects, read_data};
 use super::repository::{BuildResult, failed};
 use super::secrets::MIN_SECRET_BYTES;
@@ -20,6 +20,10 @@ use crate::scan::map_spans;
 
 /// The most levels of variables inside defaults.
 const MAX_NESTING: usize = 8;
+/// The most undefined variables that are recorded for one object. The report searches the object for each of them.
+const MAX_UNDEFINED: usize = 20;
+/// The annotation that says whether Flux overwrites an object in the cluster.
+const APPLY_POLICY: &str = "kustomize.toolkit.fluxcd.io/ssa";
 
 /// The reason why the text that replaced a variable is not certain.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,6 +48,8 @@ struct VariableExpander {
     places: BTreeMap<String, Span>,
     /// The last source that is not in the files.
     unread: Option<DeployedName>,
+    /// Whether a source that is in the files may have further keys in the cluster.
+    has_partial_source: bool,
     /// The doubts about the current object, each with the name of its variable.
     doubts: BTreeSet<(String, VariableDoubt)>,
     written_bytes: usize,
@@ -60,7 +66,7 @@ pub(super) struct VariableSources<'a> {
 /// What becomes of a variable without a value or a default.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum UnknownVariables {
-    /// As in Flux, it is empty unless a source is not in the files.
+    /// It is empty unless a source is not in the files, as before kustomize-controller 1.9. K8134 reports it.
     #[default]
     Empty,
     /// A deployer above the entry may add further sources, so it becomes a placeholder.
@@ -87,11 +93,27 @@ pub(super) fn substitute(
 
     let printed = traced.printed.as_ref();
     let source_span = |span: Span| printed.map_or(span, |printed| printed.source_span(sources, span));
+    // A part that was not applied may replace a value, or exempt an object from the substitution.
+    let mut unapplied = record.notes.unapplied.iter();
+    let is_exact = unapplied.all(|part| part.reason.changes_only_names());
+    let knows_all_names = expander.unread.is_none() && !expander.has_partial_source;
     for object in &mut traced.objects {
         let text = printed.map(|printed| printed.document_text(object));
         let is_affected = text.map_or_else(|| has_variable(object), |text| text.contains('$'));
         if !is_affected || is_exempt_from_substitution(object) {
             continue;
+        }
+
+        // Kustomize encodes the values of a generated Secret, so Flux sees no variable in them.
+        if is_exact && knows_all_names && object.text("kind") != "Secret" {
+            for (name, value) in expander.list_undefined(object).into_iter().take(MAX_UNDEFINED) {
+                record.undefined_variables.push(UndefinedVariable {
+                    value: source_span(value),
+                    name: name.to_owned(),
+                    object: source_span(span_at(object, "metadata.name")),
+                    deployer: variables.deployer.anchor(),
+                });
+            }
         }
 
         let expanded = expander.expand_object(object, text);
@@ -136,6 +158,34 @@ fn find_uses(object: &Node) -> BTreeMap<&str, &Node> {
         }
     }
     uses
+}
+
+/// The names of the variables on which Flux fails unless they are defined, each with its offset in the text.
+///
+/// Flux evaluates a default even if it does not need it, so `${A:=${B}}` requires `B`.
+pub(crate) fn list_required_variables(text: &str) -> Vec<(usize, &str)> {
+    let mut required = Vec::new();
+    let mut rest = text;
+    while let Some((_, after)) = rest.split_once('$') {
+        // `$$` is an escaped dollar sign.
+        rest = after.strip_prefix('$').unwrap_or(after);
+        let Some(expression) = after.strip_prefix('{') else {
+            continue;
+        };
+        let (name, operation) = split_name(expression);
+        let operator = operation.strip_prefix(':').unwrap_or(operation);
+        let allows_undefined = operator.starts_with(['-', '=', '+', '?']);
+        if !name.is_empty() && !allows_undefined {
+            required.push((text.len() - expression.len(), name));
+        }
+    }
+    required
+}
+
+/// Whether something else fills a ConfigMap or Secret: it is an empty stub, or Flux keeps the keys of other writers.
+fn may_get_further_keys(source: &Node) -> bool {
+    let apply_policy = source.at("metadata.annotations").child(APPLY_POLICY).text("");
+    read_data(source).is_empty() || !matches!(apply_policy, "" | "Override" | "override")
 }
 
 /// Gives each field the span of the field in the same position, which holds the variable.
@@ -199,6 +249,7 @@ impl VariableExpander {
     }
 
     fn add_source(&mut self, source: &Node) {
+        self.has_partial_source |= may_get_further_keys(source);
         let is_secret = source.text("kind") == "Secret";
         for (name, value) in read_data(source) {
             // A value that reports would mask never enters an object, so no name or hash can be derived from it.
@@ -213,6 +264,19 @@ impl VariableExpander {
         if let Some(value) = value.filter(|_| self.unknown == UnknownVariables::AsWritten) {
             self.places.insert(name.to_owned(), value.span);
         }
+    }
+
+    /// The required variables of an object that no source defines, each with the value that uses it.
+    fn list_undefined<'a>(&self, object: &'a Node) -> BTreeSet<(&'a str, Span)> {
+        let mut undefined = BTreeSet::new();
+        for value in scalars(object) {
+            for (_, name) in list_required_variables(value.text("")) {
+                if !self.values.contains_key(name) {
+                    undefined.insert((name, value.span));
+                }
+            }
+        }
+        undefined
     }
 
     /// Like Flux, substitutes in the `text` that Kustomize printed and parses it again, so that a variable may become a

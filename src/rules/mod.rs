@@ -32,6 +32,7 @@ mod resilience;
 mod runbooks;
 mod targets;
 
+pub(crate) use kubernetes::report_undefined_variable;
 pub use rule::{Check, Group, HEADINGS, Rule};
 pub(crate) use view::View;
 

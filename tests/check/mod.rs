@@ -42,5 +42,6 @@ mod since;
 mod taken_over;
 mod terraform;
 mod third_party;
+mod variables;
 mod wiring;
 mod workloads;

@@ -78,6 +78,7 @@ impl BuildResults {
             self.add_entry_gap(gap, &entry, sources, excluded);
         }
         self.assumptions.extend(read.assumptions);
+        self.undefined_variables.extend(read.undefined_variables);
         self.secrets.extend(read.secrets);
         self.abandoned.extend(read.abandoned);
     }

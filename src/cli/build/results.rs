@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 
 use super::judge::{BuildsToJudge, EntryEnvironment, judge_outputs, trace_findings};
-use crate::build::record::span_of;
+use crate::build::record::{UndefinedVariable, span_of};
 use crate::build::repository::is_refusal;
 use crate::build::secrets::{self, SecretMask};
 use crate::build::{BuildAssumption, BuildGap, BuildName, BuildOutput};
@@ -55,6 +55,8 @@ pub(crate) struct BuildResults {
     /// What the builds could not read.
     pub(super) gaps: Vec<BuildGap>,
     pub(super) assumptions: BTreeSet<BuildAssumption>,
+    /// Those that the builds of the entries have met.
+    pub(super) undefined_variables: BTreeSet<UndefinedVariable>,
     pub(super) failures: Vec<FailedBuild>,
     pub(super) replaced: BTreeSet<u32>,
     /// The sources of the builds that gave no output.

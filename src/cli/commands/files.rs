@@ -15,7 +15,9 @@ use crate::blueprint::load;
 use crate::blueprint::raw::{Policy, PolicyLevel};
 use crate::build::BuildRunner;
 use crate::cli::args::Check;
-use crate::cli::build::{BuildResults, apply_overlays, build_all, has_edits, take_known_failures};
+use crate::cli::build::{
+    BuildResults, add_undefined_variables, apply_overlays, build_all, has_edits, has_substitutions, take_known_failures,
+};
 use crate::cli::build_progress::ProgressLine;
 use crate::cli::output::Console;
 use crate::cli::{Failure, paths};
@@ -260,6 +262,10 @@ fn run_rules(
             .any(|label| is_skipped(&label.place))
     };
     let mut judged = rules::check_files(&file_set);
+    if has_substitutions(&file_set) {
+        let former = read_former()?.unwrap_or_default();
+        add_undefined_variables(&mut judged, args, &file_set, &builds, former, output);
+    }
     judged.retain(|found| !shows_skipped(found));
     builds.revise_findings(&mut judged, &file_set);
     let mut run_policies = |files: &FileSet| rego.map_or(Ok(Vec::new()), |rego| rego.check_files(files, output));

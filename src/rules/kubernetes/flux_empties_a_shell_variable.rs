@@ -1,21 +1,30 @@
-//! Flux replaces a variable of a container's script with nothing.
+//! Flux fails on a variable that it has no value for, or replaces the variable with nothing.
 //!
 //! # What it finds
-//! A container's `command` or `args` has `${NAME}`, and the container's `env` or the script itself sets `NAME`. A Flux
-//! Kustomization with `postBuild` applies the file, and none of its variables in the files has that name. The rule
-//! skips objects for which substitution is disabled. It does not see a `postBuild` that a patch adds.
+//! A Flux Kustomization with `postBuild` applies an object that has `${NAME}` without a default, and none of its
+//! variables has that name. The rule skips objects for which substitution is disabled.
+//!
+//! The finding is an error if the repository shows all variables: each ConfigMap and Secret of `substituteFrom` is in
+//! the files. The keys of a Secret that SOPS has encrypted count. A Kustomization that the built-in engine cannot apply
+//! in full is checked only with `--build --entry`. Variables inside a Secret are not checked.
+//!
+//! Otherwise the rule only warns about a container's `command` or `args`, and only if the container's `env` or the
+//! script itself sets `NAME`.
 //!
 //! # Why it matters
-//! Flux substitutes every `${NAME}` before it applies an object, and an undefined variable becomes empty. The script
-//! then runs without the value, so a backup or a check may never succeed.
+//! Flux substitutes every `${NAME}` before it applies an object. From kustomize-controller 1.9 on, an undefined
+//! variable fails the whole Kustomization, so no further change reaches its objects. Before that version, or without
+//! the feature gate `StrictPostBuildSubstitutions`, the variable becomes empty. A script then runs without the value,
+//! so a backup or a check may never succeed.
 //!
 //! # Example
 //! ```yaml
-//! command: [sh, -c, 'day=$(date +%F); pg_dump --file "/backup/${day}.sql"']   # always writes /backup/.sql
+//! command: [sh, -c, 'day=$(date +%F); pg_dump --file "/backup/${day}.sql"']   # Flux has no variable `day`
 //! ```
 //!
 //! # Fix
-//! Use `$NAME` or `$${NAME}`. If the object needs no variable of Flux, add the annotation
+//! Define the variable in `postBuild`, or give it a default as in `${NAME:=value}`. If the variable is meant for a
+//! shell or a dashboard, use `$NAME` or `$${NAME}`. If the object needs no variable of Flux, add the annotation
 //! `kustomize.toolkit.fluxcd.io/substitute: disabled` instead.
 //!
 //! # Source
@@ -26,7 +35,7 @@ use std::collections::BTreeSet;
 
 use super::objects::{Object, list_at, objects_of_kind};
 use super::workloads::container_label;
-use crate::document::Node;
+use crate::document::{Node, Span};
 use crate::kubernetes::deployers::{SUBSTITUTION_SWITCH, is_exempt_from_substitution};
 use crate::kubernetes::tree::ObjectTree;
 use crate::rules::prelude::*;
@@ -42,6 +51,20 @@ pub(crate) static RULE: Rule = Rule {
     fields: &[],
     check: Check::Files(find_emptied_variables),
 };
+
+const CONSEQUENCE: &str = "An undefined variable fails the whole Kustomization from kustomize-controller 1.9 on, and \
+    is empty in earlier versions (F-K8-29)";
+
+/// The error for a variable that is certainly undefined. Only a reader of the whole repository can know that.
+pub(crate) fn report_undefined_variable(name: &str, at: Span) -> Diagnostic {
+    let title = format!("Flux has no value for the variable `{name}`");
+    RULE.finding_as(Level::Error, Place::Span(at), title)
+        .because(format!("no source of `postBuild` defines it. {CONSEQUENCE}"))
+        .fix(format!(
+            "define it in `postBuild`, or give it a default as in `${{{name}:=value}}`. If it is not meant for Flux, \
+             escape it as `$${{{name}}}`, or annotate the object with `{SUBSTITUTION_SWITCH}: disabled`"
+        ))
+}
 
 fn find_emptied_variables(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let deployers = LazyCell::new(|| substituted_files(files));
@@ -61,7 +84,7 @@ fn find_emptied_variables(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
             };
 
             let title = format!(
-                "Flux empties a variable in the script of `{}`",
+                "Flux substitutes a variable in the script of `{}`",
                 container_label(pods.object, container)
             );
             findings.push(
@@ -69,8 +92,7 @@ fn find_emptied_variables(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     .label(format!("`${{{name}}}` is meant for the shell"))
                     .also(deployer.place(), "its `postBuild` substitutes variables")
                     .because(format!(
-                        "Flux replaces an undefined variable with nothing, and the files define `{name}` only for the \
-                         container (F-K8-29)"
+                        "the files define `{name}` only for the container. {CONSEQUENCE}"
                     ))
                     .fix(format!(
                         "escape each variable of the shell as in `$${{{name}}}`, or annotate the object with \
