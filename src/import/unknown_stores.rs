@@ -41,6 +41,12 @@ fn is_accessory(object: &Value) -> bool {
     group.contains('.') && listed_kinds().any(|(known, _)| known == group)
 }
 
+/// Whether it asks a provider or an object store for a bucket. Its storage class or quota looks like the request for a
+/// volume, but it has no instances that a lost node could take.
+fn is_bucket(object: &Value) -> bool {
+    object.text("kind").contains("Bucket")
+}
+
 pub(super) fn is_unknown_store(object: &Value) -> bool {
     if !is_unknown(object) || object["metadata"]["ownerReferences"][0].is_set() {
         return false;
@@ -50,7 +56,7 @@ pub(super) fn is_unknown_store(object: &Value) -> bool {
         return releases.iter().any(installs_store);
     }
 
-    !is_accessory(object) && resembles_store(object)
+    !is_accessory(object) && !is_bucket(object) && resembles_store(object)
 }
 
 /// Whether it is a datastore or requests a volume. Its namespace is then assessed, so that the report names it.

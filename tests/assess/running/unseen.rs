@@ -213,3 +213,33 @@ fn an_anti_affinity_ends_at_its_namespace() {
     let dump = placed.replace("NODE", "n1") + &placed.replace("NODE", "n2").replace("shop", "test");
     assert_eq!(standing(&assess_dump(&with_dump(&dump), TARGETS), "node-loss"), "holds");
 }
+
+#[test]
+fn a_bucket_is_listed_as_not_checked_and_is_no_datastore() {
+    for (api, kind, spec) in [
+        (
+            "objectbucket.io/v1alpha1",
+            "ObjectBucketClaim",
+            "{storageClassName: ceph-bucket}",
+        ),
+        (
+            "storage.cnrm.cloud.google.com/v1beta1",
+            "StorageBucket",
+            "{storageClass: STANDARD}",
+        ),
+    ] {
+        let bucket =
+            format!("---\napiVersion: {api}\nkind: {kind}\nmetadata: {{name: logs, namespace: logs}}\nspec: {spec}\n");
+        let shell = with_dump(&format!("{CLUSTER}{bucket}"));
+        let report = assess_dump(&shell, TARGETS);
+        assert_eq!(
+            list(&report["running"]["stores"]).len(),
+            1,
+            "{}",
+            report["running"]["stores"]
+        );
+        shell
+            .run("assess --from dump.yaml")
+            .prints(&format!("{kind} logs: hagen does not read this kind"));
+    }
+}
