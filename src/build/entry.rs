@@ -297,37 +297,68 @@ fn list_parts(repository: &mut BuildRepository, entry: &Path) -> BuildResult<Vec
 
 /// Fails if two parts define the same object, as the clusters or the bases and overlays of a whole repository do.
 pub(super) fn refuse_duplicates(parts: &[EntryPart], sources: &[Source]) -> Result<(), BuildError> {
+    let Some([(other, first), (part, object)]) = find_duplicate(parts.iter()) else {
+        return Ok(());
+    };
+    let places = format!(
+        "in {} and in {}",
+        other.name_place(first, sources),
+        part.name_place(object, sources)
+    );
+    let why = format!("the entry defines {} twice: {places}", DeployedName::of(object));
+    Err(BuildError::new(why, propose_entries(parts)))
+}
+
+/// The first two definitions of one object, each with its part.
+fn find_duplicate<'a>(parts: impl Iterator<Item = &'a EntryPart>) -> Option<[(&'a EntryPart, &'a Node); 2]> {
     let mut definitions = BTreeMap::new();
     for part in parts {
         // Many applications bring the Namespace that they share.
-        for object in part
-            .built
-            .objects()
-            .iter()
-            .filter(|object| object.text("kind") != "Namespace")
-        {
+        let objects = part.built.objects().iter();
+        for object in objects.filter(|object| object.text("kind") != "Namespace") {
             let earlier = identify(object).and_then(|identity| definitions.insert(identity, (part, object)));
-            if let Some((other, first)) = earlier {
-                let places = format!(
-                    "in {} and in {}",
-                    other.name_place(first, sources),
-                    part.name_place(object, sources)
-                );
-                let why = format!("the entry defines {} twice: {places}", DeployedName::of(object));
-                return Err(BuildError::new(why, propose_entries(parts)));
+            if let Some(earlier) = earlier {
+                return Some([earlier, (part, object)]);
             }
         }
     }
-    Ok(())
+    None
+}
+
+/// The directories with deployers, apart from the bases of other parts.
+fn list_deployer_directories(parts: &[EntryPart]) -> BTreeSet<&Path> {
+    // Every application has a HelmRelease, so it is no sign of an entry.
+    let is_sync = |object: &Node| DeployerType::of(object).is_some_and(|kind| kind != DeployerType::HelmRelease);
+    let included: BTreeSet<u32> = parts.iter().flat_map(|part| included_files(&part.built)).collect();
+    let holders = parts
+        .iter()
+        .filter(|part| part.built.objects().iter().any(is_sync))
+        .filter(|part| !included.contains(&part.built.name.anchor.file));
+    holders.map(|part| Path::new(&part.built.name.directory)).collect()
+}
+
+fn list_topmost<'a>(directories: &BTreeSet<&'a Path>) -> Vec<&'a Path> {
+    let is_topmost = |directory: &&Path| !directory.ancestors().skip(1).any(|above| directories.contains(above));
+    directories.iter().copied().filter(is_topmost).collect()
+}
+
+/// Whether a directory would be refused as an entry too.
+fn has_duplicate_below(parts: &[EntryPart], directory: &Path) -> bool {
+    let directory = paths::normalize(directory);
+    find_duplicate(parts.iter().filter(|part| part.path.starts_with(&directory))).is_some()
 }
 
 fn propose_entries(parts: &[EntryPart]) -> String {
-    // Every application has a HelmRelease, so it is no sign of an entry.
-    let is_sync = |object: &Node| DeployerType::of(object).is_some_and(|kind| kind != DeployerType::HelmRelease);
-    let holders = parts.iter().filter(|part| part.built.objects().iter().any(is_sync));
-    let all: BTreeSet<&Path> = holders.map(|part| Path::new(&part.built.name.directory)).collect();
-    let is_topmost = |directory: &&Path| !directory.ancestors().skip(1).any(|above| all.contains(above));
-    let mut directories: Vec<&Path> = all.iter().copied().filter(is_topmost).collect();
+    let all = list_deployer_directories(parts);
+    let mut accepted = all.clone();
+    accepted.retain(|directory| !has_duplicate_below(parts, directory));
+
+    // The subdirectories of a refused directory are often only parts of a cluster, so they are the last resort.
+    let mut directories = list_topmost(&all);
+    directories.retain(|directory| accepted.contains(directory));
+    if directories.is_empty() {
+        directories = list_topmost(&accepted);
+    }
     if directories.is_empty() {
         return "name only the directories that one cluster deploys, such as its overlays".to_owned();
     }

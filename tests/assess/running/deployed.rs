@@ -255,3 +255,54 @@ fn kustomizations_that_list_each_other_end() {
     shell.write("k8s/jobs/kustomization.yaml", "resources: [../db]");
     assert_backup(&shell, "k8s", "none");
 }
+
+/// Two clusters that deploy the same database and a chart, each through two Flux Kustomizations.
+fn two_clusters() -> Shell {
+    let shell = Shell::new();
+    shell.write("k8s/db/db.yaml", &database("shop"));
+    shell.write("k8s/wiki/wiki.yaml", &argo("Application", "{source: {chart: wiki}}"));
+    for cluster in ["prod", "test"] {
+        for part in ["db", "wiki"] {
+            let deployer = flux(&format!("path: ./k8s/{part}")).replace("name: a}", &format!("name: {part}}}"));
+            shell.write(&format!("clusters/{cluster}/{part}.yaml"), &deployer);
+        }
+    }
+    shell
+}
+
+#[test]
+fn the_deployers_of_another_cluster_are_suggested_as_one_entry() {
+    let run = two_clusters().run("assess --from clusters k8s");
+    run.prints("such as `clusters/prod` or `clusters/test`.");
+}
+
+#[test]
+fn an_entry_that_does_not_build_is_not_suggested() {
+    let command = "assess --from clusters k8s";
+    let shell = two_clusters();
+    shell.write("k8s/broken/kustomization.yaml", "resources: [../db, missing.yaml]");
+    shell.write("k8s/db/kustomization.yaml", "resources: [db.yaml]");
+    shell.edit("clusters/test/db.yaml", "k8s/db", "k8s/broken");
+    shell.run(command).prints("such as `clusters/prod`.");
+
+    let shell = two_clusters();
+    for name in ["settings", "settings-old"] {
+        let settings = "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}}";
+        shell.write(&format!("clusters/test/{name}.yaml"), settings);
+    }
+    shell
+        .run("assess --from clusters/test --build")
+        .exits(2)
+        .prints("twice");
+    shell.run(command).prints("such as `clusters/prod`.");
+}
+
+#[test]
+fn a_refused_entry_proposes_no_directory_that_would_be_refused_too() {
+    let shell = two_clusters();
+    shell.write("clusters/copy.yaml", &shell.read("clusters/prod/db.yaml"));
+    shell
+        .run("assess --from clusters --build")
+        .exits(2)
+        .prints("are in clusters/prod, clusters/test");
+}

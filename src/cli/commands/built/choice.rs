@@ -129,8 +129,7 @@ impl ChosenEntries {
 
         let mut definitions: BTreeMap<ObjectId, PathBuf> = BTreeMap::new();
         for entry in entries {
-            let objects = entry.expanded.outputs.iter().flat_map(BuildOutput::objects);
-            let ids = Vec::from_iter(objects.map(ObjectId::in_cluster).filter(is_particular));
+            let ids = list_particular_ids(&entry);
             let rival = ids.iter().find_map(|id| definitions.get(id));
             if let Some(rival) = rival.filter(|_| !self.selection.names(&entry)) {
                 self.rivals.push((entry, rival.clone()));
@@ -139,6 +138,11 @@ impl ChosenEntries {
                 self.built.push(entry);
             }
         }
+    }
+
+    /// The entries with outputs, of the chosen cluster and of the other clusters.
+    pub(super) fn of_all_clusters(&self) -> impl Iterator<Item = &SurveyedEntry> {
+        self.built.iter().chain(self.rivals.iter().map(|(entry, _)| entry))
     }
 
     /// Has no item for a file that is deployed as it is written.
@@ -191,6 +195,24 @@ fn is_production(path: &str) -> bool {
         previous = word;
     }
     false
+}
+
+/// Whether some of the entries define the same object.
+pub(super) fn has_rivals<'a>(entries: impl Iterator<Item = &'a SurveyedEntry>) -> bool {
+    let mut defined = BTreeSet::new();
+    for entry in entries {
+        let ids = list_particular_ids(entry);
+        if ids.iter().any(|id| defined.contains(id)) {
+            return true;
+        }
+        defined.extend(ids);
+    }
+    false
+}
+
+fn list_particular_ids(entry: &SurveyedEntry) -> Vec<ObjectId> {
+    let objects = entry.expanded.outputs.iter().flat_map(BuildOutput::objects);
+    objects.map(ObjectId::in_cluster).filter(is_particular).collect()
 }
 
 /// The parts of one cluster often repeat their Namespace, their CRDs and their settings.

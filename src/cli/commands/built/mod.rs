@@ -9,6 +9,7 @@ mod gaps;
 pub(super) mod inferred;
 mod omissions;
 mod secret_values;
+mod suggestions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
