@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::objects::NamespaceObjects;
 use crate::document::{Node, Path, Span};
 use crate::knowledge::units::Duration;
+use crate::kubernetes::scheduling::PodDomain;
 use crate::scan::containers::ObjectField;
 use crate::scan::objects::all_objects;
 use crate::state::running::built::BuiltText;
@@ -19,8 +20,9 @@ pub(crate) struct Origin {
     pub name: String,
     /// Such as `spec.replicas`; empty for the whole object.
     pub field: String,
-    /// The change to make, in the vendor's words.
-    pub advice: Option<String>,
+    /// The change to make, in the vendor's words. Where it depends on what the pods can be spread over, it has both
+    /// wordings: `run 3 pods [[in 3 zones|on 3 nodes]]`. Reports read it through [`Self::word_advice`].
+    pub(super) advice: Option<String>,
     /// Whether the advice is to change a value, so that a report can add the value that is enough.
     pub takes_value: bool,
     /// For a backup with a status: the time since it last succeeded.
@@ -52,6 +54,24 @@ impl Origin {
             takes_value: true,
             ..self.advice(advice)
         }
+    }
+
+    /// The advice for pods that are to be spread over zones, or only over nodes.
+    pub(crate) fn word_advice(&self, domain: PodDomain) -> Option<String> {
+        let mut worded = String::new();
+        let mut rest = self.advice.as_deref()?;
+        while let Some((before, choice)) = rest.split_once("[[")
+            && let Some((wordings, after)) = choice.split_once("]]")
+            && let Some((over_zones, over_nodes)) = wordings.split_once('|')
+        {
+            worded.push_str(before);
+            worded.push_str(match domain {
+                PodDomain::Zone => over_zones,
+                PodDomain::Node => over_nodes,
+            });
+            rest = after;
+        }
+        Some(worded + rest)
     }
 
     /// Sets the position of something that is no object of Kubernetes.

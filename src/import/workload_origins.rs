@@ -35,9 +35,9 @@ fn replica_advice(spec: &Value, pod: &Value) -> &'static str {
         .iter()
         .any(|volume| volume["persistentVolumeClaim"].is_object());
     if mounts_claim || !array_or_empty(&spec["volumeClaimTemplates"]).is_empty() {
-        "run a second pod in another zone, if the program can replicate or share its data"
+        "run a second pod [[in another zone|on another node]], if the program can replicate or share its data"
     } else {
-        "run two or more pods in different zones"
+        "run two or more pods [[in different zones|on different nodes]]"
     }
 }
 

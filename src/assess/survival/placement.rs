@@ -108,12 +108,19 @@ impl<'a> PodSite<'a> {
         let region = &self.region.name;
         let is_hit = self.fault().is_some();
         if self.open_nodes() == Some(0) || (is_hit && subset.named == Some(1)) {
-            let (reason, place) = if is_hit {
-                (format!("`{at}` matches none of the remaining nodes"), "several zones")
+            let reason = if is_hit {
+                format!("`{at}` matches none of the remaining nodes")
             } else {
-                (format!("`{at}` matches no node in {region}"), "every region")
+                format!("`{at}` matches no node in {region}")
             };
-            return Some(Placement.lost(at, reason, format!("remove it, or let it match nodes in {place}")));
+            let wanted = if !is_hit {
+                "nodes in every region"
+            } else if self.lost_zones.is_empty() && self.region.spec.zones.len() == 1 {
+                "several nodes"
+            } else {
+                "nodes in several zones"
+            };
+            return Some(Placement.lost(at, reason, format!("remove it, or let it match {wanted}")));
         }
         let has_spare = subset.named.is_some() && self.lost_zones.is_empty();
         let missing = subset

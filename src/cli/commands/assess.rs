@@ -107,7 +107,7 @@ impl AnswerForm<'_> {
     ) -> Result<(), Failure> {
         let Self { args, is_verbose, .. } = *self;
         let origins = self.imported.map(|imported| &imported.origins);
-        let names = origins.map(|origins| ObjectNames { origins, document });
+        let names = origins.map(|origins| ObjectNames::new(origins, document, blueprint));
         let view = names
             .zip(self.imported)
             .map(|(names, imported)| RunningView::new(assessment, blueprint, names, imported, self.migrations));

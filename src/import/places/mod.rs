@@ -31,8 +31,8 @@ pub(super) use zones::{
 };
 
 /// The sources seldom show where a file server is, so without the overlay a zone loss would become unknown.
-const SHARE_VOLUME: &str =
-    "use a ReadWriteMany volume that spans zones, and set its `scope: region` under `claims` in an overlay";
+const SHARE_VOLUME: &str = "use a ReadWriteMany volume that spans [[zones|nodes]], and set its `scope: region` under \
+    `claims` in an overlay";
 
 type ClaimsByName = BTreeMap<String, VolumeClaim>;
 
@@ -114,11 +114,16 @@ impl ClusterPlaces {
 
     pub(super) fn add_origins(&self, origins: &mut Origins) {
         if let Some(node) = self.control_plane.first().and_then(|place| place.node.as_ref()) {
-            origins.add(path!["cluster", "controlPlane"], Origin::new("Node", node, ""));
+            let advice = "run three control-plane nodes[[, in different zones|]]";
+            origins.add(
+                path!["cluster", "controlPlane"],
+                Origin::new("Node", node, "").advice(advice),
+            );
         }
         let nodes = &self.nodes;
         if let Some(node) = nodes.first() {
-            let advice = "add nodes, so that each of several zones has at least two on which the pod can run";
+            let advice = "add nodes, so that [[each of several zones|the cluster]] has at least two on which the pod \
+                can run";
             origins.add(
                 path!["cluster", "nodes"],
                 Origin::new("Node", &node.name, "").advice(advice),

@@ -75,12 +75,19 @@ fn add_advice(conversion: &mut StoreConversion<'_>, listed: &ListedStore<'_>) {
         {
             "let it run on several nodes"
         }
-        Some(MemberSpread::Preferred | MemberSpread::Required) => "run 3 or 5 instances, spread evenly over 3 zones",
-        Some(MemberSpread::Together) => "let it run in several zones",
-        _ if listed.classes.len() > 1 => "spread each of its groups of instances by `topology.kubernetes.io/zone`",
-        _ => "spread its instances by `topology.kubernetes.io/zone`, with a selector that matches them",
+        Some(MemberSpread::Preferred | MemberSpread::Required) => {
+            "run 3 or 5 instances, spread evenly over 3 [[zones|nodes]]"
+        }
+        Some(MemberSpread::Together) => "let it run [[in several zones|on several nodes]]",
+        _ if listed.classes.len() > 1 => {
+            "spread each of its groups of instances by `[[topology.kubernetes.io/zone|kubernetes.io/hostname]]`"
+        }
+        _ => {
+            "spread its instances by `[[topology.kubernetes.io/zone|kubernetes.io/hostname]]`, with a selector that \
+             matches them"
+        }
     };
-    let replicate = "run 3 replicated instances in different zones";
+    let replicate = "run 3 replicated instances [[in different zones|on different nodes]]";
     advise_at(conversion, "members", store.members, replicate);
     let unreplicated = store
         .members
@@ -190,6 +197,6 @@ fn add_proxy(conversion: &mut StoreConversion<'_>) {
         conversion,
         "helpers.proxy",
         proxy.count,
-        "run 2 or more proxies, in different zones",
+        "run 2 or more proxies, [[in different zones|on different nodes]]",
     );
 }

@@ -232,7 +232,7 @@ fn confine_to_listed_hosts(own: &mut StoreConversion<'_>, objects: &NamespaceObj
         None if counted.is_empty() => {
             "add the Nodes and Pods to the sources, because the Cluster selects nodes by name"
         }
-        None | Some(SpreadRule::Together) => "allow one node in each zone",
+        None | Some(SpreadRule::Together) => "allow [[one node in each zone|one node for each instance]]",
         Some(SpreadRule::Unconstrained) if host_zones.len() < region_zones => {
             "allow nodes in every zone, and set topologyKey: topology.kubernetes.io/zone"
         }
@@ -254,7 +254,7 @@ fn advise_on_binding(own: &mut StoreConversion<'_>) {
         own.advise(
             path,
             &field,
-            "change this field so that the instances can run in several zones",
+            "change this field so that the instances can run [[in several zones|on several nodes]]",
         );
     }
 }
@@ -262,7 +262,8 @@ fn advise_on_binding(own: &mut StoreConversion<'_>) {
 fn set_failover_quorum(own: &mut StoreConversion<'_>, cluster: &Value) {
     if cluster["spec"]["postgresql"]["synchronous"]["failoverQuorum"] == true {
         own.spec.failover.quorum = true;
-        let advice = "run at most one instance in each zone, or raise the number of synchronous standbys";
+        let advice =
+            "run at most one instance [[in each zone|on each node]], or raise the number of synchronous standbys";
         own.advise("syncStandbys", "spec.postgresql.synchronous.number", advice);
     }
 }

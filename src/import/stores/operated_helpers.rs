@@ -146,7 +146,7 @@ impl<'a> HelperSources<'a> {
                 own,
                 name,
                 helper,
-                origin.advice("run 2 or more poolers, in different zones"),
+                origin.advice("run 2 or more poolers, [[in different zones|on different nodes]]"),
             ),
         }
     }
@@ -166,7 +166,12 @@ impl<'a> HelperSources<'a> {
                 .push(format!("a failover needs {needed} of its {running} running Sentinels"));
         }
         own.assume("clients ask the Sentinels, or its operator keeps running to move the primary's Service");
-        insert_helper(own, "sentinels", helper, origin.advice("run 3 Sentinels, in 3 zones"));
+        insert_helper(
+            own,
+            "sentinels",
+            helper,
+            origin.advice("run 3 Sentinels, [[in 3 zones|on 3 nodes]]"),
+        );
     }
 
     fn add_controller(&self, own: &mut StoreConversion<'_>, (name, title): (&str, &str), found: &[Value]) {
@@ -189,7 +194,12 @@ impl<'a> HelperSources<'a> {
         );
         match helper.members {
             Some(0) => own.stop_failover(origin.advice("get one of its pods ready: no failover starts without it")),
-            _ => insert_helper(own, name, helper, origin.advice("run 2 replicas, in different zones")),
+            _ => insert_helper(
+                own,
+                name,
+                helper,
+                origin.advice("run 2 replicas, [[in different zones|on different nodes]]"),
+            ),
         }
     }
 }

@@ -120,7 +120,8 @@ pub(super) fn drop_pending_members(own: &mut StoreConversion<'_>, eligible: &BTr
     own.spec.members = Some(limit);
     own.spec.places.truncate(limit as usize);
     let advice = format!(
-        "allow more nodes and zones: its required anti-affinity lets only {limit} of its {wanted} instances run"
+        "allow more [[nodes and zones|nodes]]: its required anti-affinity lets only {limit} of its {wanted} instances \
+         run"
     );
     for path in ["members", "spread", "spread.nodes", "spread.zones"] {
         own.advise(path, placement_field(own.store), &advice);

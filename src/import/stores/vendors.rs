@@ -6,9 +6,11 @@ use crate::scan::stores::model::{DataStore, ManagedService, StoreRunner};
 pub(super) type VendorField = (&'static str, &'static str, &'static str);
 
 /// A single instance loses no writes in a crash, but a failover to an asynchronous standby can.
-const THREE_INSTANCES: &str = "run 3 instances, in different zones, with a synchronous standby";
-const APART: &str = "add a required podAntiAffinity on topology.kubernetes.io/zone, with one pod per zone";
-const CLASS: &str = "use a storage class whose volumes outlive a node, or add replicas in other zones";
+const THREE_INSTANCES: &str = "run 3 instances, [[in different zones|on different nodes]], with a synchronous standby";
+const APART: &str = "add a required podAntiAffinity on [[topology.kubernetes.io/zone|kubernetes.io/hostname]], with \
+    one pod per [[zone|node]]";
+const CLASS: &str =
+    "use a storage class whose volumes outlive a node, or add replicas [[in other zones|on other nodes]]";
 const CLAIM: &str = "keep the data on a PVC whose volume outlives a node";
 
 const CLOUDNATIVE_PG: &[VendorField] = &[
@@ -16,7 +18,8 @@ const CLOUDNATIVE_PG: &[VendorField] = &[
     (
         "spread",
         "spec.affinity",
-        "set topologyKey: topology.kubernetes.io/zone and podAntiAffinityType: required, with one instance per zone",
+        "set topologyKey: [[topology.kubernetes.io/zone|kubernetes.io/hostname]] and podAntiAffinityType: required, \
+         with one instance per [[zone|node]]",
     ),
     ("volume", "spec.storage.storageClass", CLASS),
     (
@@ -35,7 +38,7 @@ const ZALANDO: &[VendorField] = &[
     (
         "spread",
         "",
-        "set the operator's enable_pod_antiaffinity, with the zone as pod_antiaffinity_topology_key",
+        "set the operator's enable_pod_antiaffinity, with the [[zone|host name]] as pod_antiaffinity_topology_key",
     ),
     ("volume", "spec.volume.storageClass", CLASS),
     (
@@ -79,7 +82,11 @@ const CRUNCHY: &[VendorField] = &[
     ),
 ];
 const SPOTAHOME: &[VendorField] = &[
-    ("members", "spec.redis.replicas", "run 3 replicas, in different zones"),
+    (
+        "members",
+        "spec.redis.replicas",
+        "run 3 replicas, [[in different zones|on different nodes]]",
+    ),
     ("spread", "spec.redis.affinity", APART),
     (
         "volume",
@@ -91,7 +98,7 @@ const CONTAINER_KIT: &[VendorField] = &[
     (
         "members",
         "spec.clusterSize",
-        "run a RedisReplication of size 3 with Sentinels, in different zones",
+        "run a RedisReplication of size 3 with Sentinels, [[in different zones|on different nodes]]",
     ),
     ("spread", "spec.affinity", APART),
     (
@@ -105,12 +112,12 @@ const CONTAINER_KIT_CLUSTER: &[VendorField] = &[
     (
         "members",
         "spec.redisFollower.replicas",
-        "run a follower for each leader, in another zone",
+        "run a follower for each leader, [[in another zone|on another node]]",
     ),
     (
         "spread",
         "spec.redisLeader.affinity",
-        "keep each leader and its followers in different zones",
+        "keep each leader and its followers [[in different zones|on different nodes]]",
     ),
     (
         "volume",

@@ -7,10 +7,10 @@ use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::redis_clients::AdvisedTopology;
 use crate::kubernetes::kinds::pod_field;
 
-const WITH_SENTINELS: &str = "run it with replicas and 3 Sentinels, in different zones";
+const WITH_SENTINELS: &str = "run it with replicas and 3 Sentinels, [[in different zones|on different nodes]]";
 /// A single server loses no writes in a crash, but a failover can. The manifests do not show the write concern.
-const WITH_MAJORITY_WRITES: &str = "run replicated instances in 3 zones, write with `w: majority`, and then set its \
-    `replication: sync` in an overlay";
+const WITH_MAJORITY_WRITES: &str = "run replicated instances [[in 3 zones|on 3 nodes]], write with \
+    `w: majority`, and then set its `replication: sync` in an overlay";
 
 fn has_failover(group: &ServerGroup<'_>) -> bool {
     group.spec.replicates() && group.spec.failover_mode() == Some(FailoverMode::Automatic)
@@ -25,16 +25,22 @@ fn has_enough_pods(group: &ServerGroup<'_>) -> bool {
 fn redundancy_advice(group: &ServerGroup<'_>) -> String {
     let run_by = group.spec.run_by;
     let usual = match group.writer.engine.family {
-        _ if has_enough_pods(group) => return "spread its pods and volumes over 3 zones".to_owned(),
-        _ if has_failover(group) => "run 3 pods, one in each zone",
-        EngineFamily::Postgres if run_by.is_some() => "turn on its automatic failover, with 3 pods in 3 zones",
-        EngineFamily::Postgres if runs_patroni(group.writer) => "run 3 pods, one in each zone",
-        EngineFamily::Postgres => "run 3 pods with replication and automatic failover, one in each zone",
-        EngineFamily::Redis if run_by == Some(RunBy::RedisCluster) => "give each shard a replica in another zone",
+        _ if has_enough_pods(group) => return "spread its pods and volumes over 3 [[zones|nodes]]".to_owned(),
+        _ if has_failover(group) => "run 3 pods, one [[in each zone|on each node]]",
+        EngineFamily::Postgres if run_by.is_some() => {
+            "turn on its automatic failover, with 3 pods [[in 3 zones|on 3 nodes]]"
+        }
+        EngineFamily::Postgres if runs_patroni(group.writer) => "run 3 pods, one [[in each zone|on each node]]",
+        EngineFamily::Postgres => {
+            "run 3 pods with replication and automatic failover, one [[in each zone|on each node]]"
+        }
+        EngineFamily::Redis if run_by == Some(RunBy::RedisCluster) => {
+            "give each shard a replica [[in another zone|on another node]]"
+        }
         EngineFamily::Redis if run_by == Some(RunBy::Sentinel) => WITH_SENTINELS,
         EngineFamily::Redis => return AdvisedTopology::Sentinel.advise(WITH_SENTINELS),
         EngineFamily::Mongo => WITH_MAJORITY_WRITES,
-        EngineFamily::Mysql | EngineFamily::Other => "run replicated instances in 3 zones",
+        EngineFamily::Mysql | EngineFamily::Other => "run replicated instances [[in 3 zones|on 3 nodes]]",
     };
     usual.to_owned()
 }

@@ -206,7 +206,7 @@ fn add_sentinels<'a>(objects: &NamespaceObjects<'a>, pods: &PodsByLabel<'a>, gro
     let origin = Origin::new(&first.kind, &first.name, "spec.replicas");
     group
         .origins
-        .insert("helpers", origin.advice("run 3 Sentinels, in 3 zones"));
+        .insert("helpers", origin.advice("run 3 Sentinels, [[in 3 zones|on 3 nodes]]"));
 }
 
 /// Findings about the pods and volumes of a store get the store's advice too.

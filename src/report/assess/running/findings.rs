@@ -167,6 +167,7 @@ impl<'a> FindingWriter<'a> {
     }
 
     fn word_cause(&self, scenario: &str, cause: &RootCause<'_>) -> CauseWording {
+        let names = self.names.for_scenario(scenario);
         let what = &cause.step.what;
         let worst = cause.step.time.worst;
         let total = cause.own.time.worst;
@@ -185,14 +186,10 @@ impl<'a> FindingWriter<'a> {
                     && self.stores.contains_key(cause.items[0])
                 {
                     let at = self.redundancy_field(scenario, cause.items[0]);
-                    let fix = self.names.advice(&at).or_else(|| self.names.describe_fix(need));
+                    let fix = names.advice(&at).or_else(|| names.describe_fix(need));
                     return (need.reason.clone(), fix, vec![at]);
                 }
-                return (
-                    need.reason.clone(),
-                    self.names.describe_fix(need),
-                    vec![need.at.clone()],
-                );
+                return (need.reason.clone(), names.describe_fix(need), vec![need.at.clone()]);
             }
             CauseKind::Endless if cause.is_loss && !cause.row.loses_data_for_good() => {
                 let at = self
@@ -204,7 +201,7 @@ impl<'a> FindingWriter<'a> {
                     "measure the replication lag and set `{at}` in an overlay, or set `cache: true` for a cache"
                 );
                 let general = at.starts_with(&crate::path!["stores"]).then_some(fix);
-                let fix = self.names.advice(&at).or(general);
+                let fix = names.advice(&at).or(general);
                 return (format!("{what}, and nothing limits the data loss"), fix, vec![at]);
             }
             CauseKind::Endless => what.clone(),
@@ -231,7 +228,7 @@ impl<'a> FindingWriter<'a> {
                 .iter()
                 .map(|item| self.deciding_field(scenario, item, cause)),
         );
-        let advice = fields.first().and_then(|at| self.names.advice(at));
+        let advice = fields.first().and_then(|at| names.advice(at));
         // A remediation is one of the whole figure, so it may belong to something that the items call.
         let is_own = cause.own.time == cause.figure.derivation.time;
         let remediations = cause.figure.remediations.as_ref();
@@ -239,7 +236,7 @@ impl<'a> FindingWriter<'a> {
             .and_then(|found| found.smallest.as_ref())
             .filter(|_| is_own);
         if let Some(change) = change
-            && let Some(fix) = self.names.advice_with_value(change)
+            && let Some(fix) = names.advice_with_value(change)
         {
             return (reason, Some(fix), Vec::from_iter(change.field.parse().ok()));
         }
@@ -253,7 +250,7 @@ impl<'a> FindingWriter<'a> {
                 );
                 (
                     reason,
-                    Some(self.names.reword(&fix)),
+                    Some(names.reword(&fix)),
                     Vec::from_iter(change.field.parse().ok()),
                 )
             }

@@ -8,11 +8,14 @@ use serde::Serialize;
 use crate::assess::constants::NOTICE;
 use crate::assess::derivation::Term;
 use crate::assess::requirement::Requirement;
+use crate::assess::scenarios::ZONE_LOSS;
+use crate::blueprint::Blueprint;
 use crate::diagnostics::Place;
 use crate::document::{Document, Path};
 use crate::import::origins::{LocatedOrigin, LocatedOrigins};
+use crate::plan::pod_profile::PodDomain;
 use crate::report::assess::blocks::ReportBlock;
-use crate::verdict::model::{Assessment, Change, Figure};
+use crate::verdict::model::{Assessment, Change, Figure, Row};
 
 /// The sections whose entries go by their bare names.
 const ITEM_PREFIXES: [&str; 2] = ["services.", "stores."];
@@ -111,9 +114,36 @@ pub(crate) fn bare_name(item: &str) -> &str {
 pub(crate) struct ObjectNames<'a> {
     pub origins: &'a LocatedOrigins,
     pub document: &'a Document,
+    /// What the advice spreads pods over.
+    domain: PodDomain,
 }
 
-impl ObjectNames<'_> {
+impl<'a> ObjectNames<'a> {
+    pub(crate) fn new(origins: &'a LocatedOrigins, document: &'a Document, blueprint: &Blueprint) -> Self {
+        // At a single site, a rule that requires different zones would leave all pods but one Pending.
+        let domain = if blueprint.is_single_site(blueprint.primary()) {
+            PodDomain::Node
+        } else {
+            PodDomain::Zone
+        };
+        Self {
+            origins,
+            document,
+            domain,
+        }
+    }
+
+    /// Only further zones help against the loss of a zone, even at a single site.
+    pub(super) fn for_scenario(self, scenario: &str) -> Self {
+        if scenario == ZONE_LOSS.id {
+            return Self {
+                domain: PodDomain::Zone,
+                ..self
+            };
+        }
+        self
+    }
+
     /// The overlay that writes exactly this field. The imported text is the first source.
     fn find_overlay(self, at: &Path) -> Option<SourceField> {
         let span = self
@@ -154,13 +184,13 @@ impl ObjectNames<'_> {
 
     /// The advice for a prefix of the field may be about something else, so only its own counts.
     pub(super) fn advice(self, at: &Path) -> Option<String> {
-        self.exact_origin(at)?.origin.advice.clone()
+        self.exact_origin(at)?.origin.word_advice(self.domain)
     }
 
     /// The advice for the field that `change` sets, completed with the value.
     pub(super) fn advice_with_value(self, change: &Change) -> Option<String> {
         let origin = &self.exact_origin(&change.field.parse().ok()?)?.origin;
-        let advice = origin.advice.as_ref().filter(|_| origin.takes_value)?;
+        let advice = origin.word_advice(self.domain).filter(|_| origin.takes_value)?;
         Some(format!("{advice}: `{}` {}", change.value, change.describe_effect()))
     }
 
@@ -277,17 +307,23 @@ impl ObjectNames<'_> {
         }
     }
 
+    fn translate_row(self, row: &mut Row) {
+        for figure in [&mut row.outage].into_iter().chain(&mut row.loss) {
+            self.translate_figure(figure);
+        }
+    }
+
     /// Replaces the fields and fixes of all steps with those of the objects. Times and verdicts stay.
     pub(crate) fn translate(self, assessment: &mut Assessment) {
-        let rows = assessment
-            .scenarios
-            .iter_mut()
-            .flat_map(|it| it.rows.iter_mut().chain(&mut it.second));
-        for row in rows.chain(assessment.state.iter_mut().flat_map(|answer| &mut answer.rows)) {
-            [&mut row.outage]
-                .into_iter()
-                .chain(&mut row.loss)
-                .for_each(|figure| self.translate_figure(figure));
+        for scenario in &mut assessment.scenarios {
+            let names = self.for_scenario(scenario.id);
+            for row in scenario.rows.iter_mut().chain(&mut scenario.second) {
+                names.translate_row(row);
+            }
+        }
+        // `--lose` may take a zone.
+        for row in assessment.state.iter_mut().flat_map(|answer| &mut answer.rows) {
+            self.for_scenario(ZONE_LOSS.id).translate_row(row);
         }
     }
 }
