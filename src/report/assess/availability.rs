@@ -1,7 +1,7 @@
 //! The availability objectives beside what supports them.
 
 use super::blocks::{ReportBlock, ReportPoint};
-use super::fix_candidate::{Consequence, FixCandidate};
+use super::fix_candidate::{Consequence, FixCandidate, ProblemBasis};
 use super::words;
 use crate::assess::levels::Level;
 use crate::assess::time::{Bound, Time};
@@ -105,6 +105,7 @@ pub(super) fn fix_candidates(assessment: &Assessment) -> Vec<FixCandidate> {
             title: "availability",
             standing: point.tone,
             consequence: Consequence::Outage,
+            basis: ProblemBasis::Estimate,
             items: Vec::new(),
             dependents: 0,
             problem: point.text,

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::blocks::ReportPoint;
-use super::fix_candidate::{Consequence, FixCandidate, attribute_problem};
+use super::fix_candidate::{Consequence, FixCandidate, ProblemBasis, attribute_problem};
 use super::reasons::{self, FigureReason};
 use super::{availability, words};
 use crate::assess::requirement::RequirementStatus;
@@ -113,6 +113,7 @@ impl RowFigure<'_> {
             title: scenario.title,
             standing: self.figure.standing(),
             consequence: Consequence::new(self.row, self.figure),
+            basis: ProblemBasis::Estimate,
             items: vec![reason.item.to_owned()],
             dependents: 0,
             problem: sentences.join(" "),

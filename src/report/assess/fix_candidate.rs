@@ -26,6 +26,17 @@ impl Consequence {
     }
 }
 
+/// What hagen knows about a problem, the most certain first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ProblemBasis {
+    /// The sources show that a replica, a backup or an automatic step is missing.
+    MissingProtection,
+    /// The problem is a duration, so only its verdict says whether it matters.
+    Estimate,
+    /// The sources do not show whether there is a problem. Its fix is a request for facts.
+    MissingFact,
+}
+
 /// One root cause in one scenario.
 pub(crate) struct FixCandidate {
     /// The id of the scenario.
@@ -34,6 +45,7 @@ pub(crate) struct FixCandidate {
     pub title: &'static str,
     pub standing: Standing,
     pub consequence: Consequence,
+    pub basis: ProblemBasis,
     /// The services and datastores that need the fix.
     pub items: Vec<String>,
     /// The number of workloads that are known to stop with the items.

@@ -8,7 +8,7 @@ use crate::assess::scenarios::{BAD_DEPLOYMENT, DATA_CORRUPTION, REGION_LOSS};
 use crate::assess::time::Bound;
 use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::document::Step;
-use crate::report::assess::fix_candidate::Consequence;
+use crate::report::assess::fix_candidate::{Consequence, ProblemBasis};
 use crate::verdict::model::{Figure, Row, Scenario, Verdict};
 use crate::verdict::standing::Standing;
 
@@ -41,6 +41,15 @@ pub(super) struct RootCause<'a> {
 impl RootCause<'_> {
     pub(super) fn consequence(&self) -> Consequence {
         Consequence::new(self.row, self.figure)
+    }
+
+    pub(super) fn basis(&self) -> ProblemBasis {
+        match self.kind {
+            CauseKind::Need(need) if need.status == RequirementStatus::Unknown => ProblemBasis::MissingFact,
+            CauseKind::Need(_) | CauseKind::Manual => ProblemBasis::MissingProtection,
+            CauseKind::Endless if !self.is_loss => ProblemBasis::MissingProtection,
+            CauseKind::Endless | CauseKind::Slow => ProblemBasis::Estimate,
+        }
     }
 
     pub(super) fn standing(&self) -> Standing {

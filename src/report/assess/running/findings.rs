@@ -22,7 +22,7 @@ use crate::blueprint::declared_stores::{MemberVolume, SpreadRule};
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::document::Path;
 use crate::plan::pod_profile::PodDomain;
-use crate::report::assess::fix_candidate::Consequence;
+use crate::report::assess::fix_candidate::{Consequence, ProblemBasis};
 use crate::report::assess::words;
 use crate::verdict::model::{Scenario, Verdict};
 use crate::verdict::standing::Standing;
@@ -42,6 +42,8 @@ pub(super) struct RunningFinding {
     pub standing: Standing,
     #[serde(skip)]
     pub consequence: Consequence,
+    #[serde(skip)]
+    pub basis: ProblemBasis,
     /// The services and datastores that have this cause.
     pub items: Vec<String>,
     pub reason: String,
@@ -319,6 +321,7 @@ impl<'a> FindingWriter<'a> {
                 .unwrap_or(Consequence::Outage);
             let finding = RunningFinding {
                 consequence,
+                basis: causes().map(RootCause::basis).min().unwrap_or(ProblemBasis::Estimate),
                 scenario: scenario.id,
                 title: scenario.title,
                 standing: causes().map(RootCause::standing).max().unwrap_or_default(),

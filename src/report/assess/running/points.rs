@@ -130,6 +130,7 @@ pub(super) fn fix_candidate(finding: &RunningFinding) -> FixCandidate {
         title: finding.title,
         standing: finding.standing,
         consequence: finding.consequence,
+        basis: finding.basis,
         items: finding.items.clone(),
         dependents: finding.caller_count,
         problem: describe_problem(finding),

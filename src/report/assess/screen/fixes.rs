@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::components::{BackupConcern, DataKind, ScreenComponent};
-use crate::assess::scenarios::{DATA_CORRUPTION, NODE_LOSS, REGION_LOSS, ZONE_LOSS};
+use super::components::{DataKind, ScreenComponent};
+use crate::assess::scenarios::{DATA_CORRUPTION, NODE_LOSS, PROCESS_HANG, REGION_LOSS, ZONE_LOSS};
 use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::report::assess::blocks::ReportFix;
-use crate::report::assess::fix_candidate::{Consequence, FixCandidate};
+use crate::report::assess::fix_candidate::{Consequence, FixCandidate, ProblemBasis};
 use crate::report::assess::words;
 use crate::verdict::standing::Standing;
 
@@ -21,11 +21,16 @@ enum FixHarm {
     /// Durable data misses its RPO.
     LostWrites,
     LongOutage,
-    /// hagen cannot tell what happens to durable data.
-    UnknownData,
     /// Redis or a cache misses an objective.
     LostCache,
+    /// A datastore with durable data needs the on-call engineer after the loss of a node or a zone. Whether that misses
+    /// the objective depends on a duration that is not known.
+    ManualRecovery,
+    /// hagen cannot tell what happens to durable data.
+    UnknownData,
     Unknown,
+    /// No objective covers the outage, and it ends by itself or with the deletion of a pod.
+    BriefOutage,
     /// Data is lost with a whole region or account, for which the user has set no objective. Most systems have this
     /// problem, so it must not displace the problems that fail the run.
     LostInDisaster,
@@ -33,16 +38,42 @@ enum FixHarm {
     Conditional,
 }
 
+/// All fixes of one tier come before any fix of the next tier.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum FixTier {
+    Failure,
+    /// The sources show it, but it is not known to miss an objective.
+    Weakness,
+    RequestForFacts,
+    /// It is shown only if the other fixes leave room.
+    CanWait,
+}
+
 impl FixHarm {
     /// Returns `None` if the problem needs no fix, because it is within the objective or is an accepted risk.
-    fn new(candidate: &FixCandidate, data: DataKind) -> Option<Self> {
+    fn new(candidate: &FixCandidate, data: DataKind, is_datastore: bool) -> Option<Self> {
         let is_disaster = [REGION_LOSS.id, ACCOUNT_LOSS].contains(&candidate.scenario);
+        let lacks_failover = is_datastore
+            && data.is_durable()
+            && candidate.basis == ProblemBasis::MissingProtection
+            && [NODE_LOSS.id, ZONE_LOSS.id].contains(&candidate.scenario);
+        let is_brief = candidate.consequence == Consequence::Outage
+            && (candidate.basis == ProblemBasis::Estimate || candidate.scenario == PROCESS_HANG.id);
+        let unknown = if data.is_durable() {
+            Self::UnknownData
+        } else {
+            Self::Unknown
+        };
+
         let harm = match candidate.standing {
             Standing::Holds | Standing::Accepted => return None,
+            Standing::HoldsIf | Standing::Unknown if lacks_failover => Self::ManualRecovery,
             Standing::HoldsIf => Self::Conditional,
-            Standing::Unknown if data.is_durable() => Self::UnknownData,
-            Standing::Unknown => Self::Unknown,
+            Standing::Unknown => unknown,
             Standing::NoTarget if is_disaster => Self::LostInDisaster,
+            // Without an objective, the standing does not tell a known loss from an unknown loss.
+            Standing::NoTarget if candidate.basis == ProblemBasis::MissingFact => unknown,
+            Standing::NoTarget if is_brief => Self::BriefOutage,
             Standing::Fails | Standing::NoTarget if data == DataKind::Transient => Self::LostCache,
             Standing::Fails | Standing::NoTarget => match candidate.consequence {
                 Consequence::LostData => Self::LostData,
@@ -53,9 +84,13 @@ impl FixHarm {
         Some(harm)
     }
 
-    /// Whether its fix is shown only if the other fixes leave room.
-    fn can_wait(self) -> bool {
-        self >= Self::LostInDisaster
+    const fn tier(self) -> FixTier {
+        match self {
+            Self::LostData | Self::LostWrites | Self::LongOutage | Self::LostCache => FixTier::Failure,
+            Self::ManualRecovery => FixTier::Weakness,
+            Self::UnknownData | Self::Unknown => FixTier::RequestForFacts,
+            Self::BriefOutage | Self::LostInDisaster | Self::Conditional => FixTier::CanWait,
+        }
     }
 }
 
@@ -68,7 +103,6 @@ struct RankedFix<'a> {
     is_datastore: bool,
     /// Whether the fix gives a volume to a datastore that has none.
     adds_volume: bool,
-    has_unknown_backup: bool,
 }
 
 /// The components that the fixes so far have named.
@@ -84,7 +118,6 @@ impl<'a> RankedFix<'a> {
         let mut data = DataKind::Stateless;
         let mut is_datastore = false;
         let mut lacks_volume = false;
-        let mut has_unknown_backup = false;
         for item in &candidate.items {
             // An external service or a part of the platform has no row in the table.
             let Some(component) = by_item.get(item.as_str()) else {
@@ -95,14 +128,13 @@ impl<'a> RankedFix<'a> {
             data = data.min(component.data);
             is_datastore |= component.is_datastore;
             lacks_volume |= component.lacks_volume;
-            has_unknown_backup |= component.backup == BackupConcern::Unknown;
         }
 
         // A datastore without a volume loses its data whenever its pod is replaced. The volume is therefore its first
         // fix, even if a dump limits the loss.
         let adds_volume =
             lacks_volume && candidate.scenario == NODE_LOSS.id && candidate.consequence != Consequence::LostWrites;
-        let mut harm = FixHarm::new(candidate, data)?;
+        let mut harm = FixHarm::new(candidate, data, is_datastore)?;
         if adds_volume && data.is_durable() {
             harm = FixHarm::LostData;
         }
@@ -114,7 +146,6 @@ impl<'a> RankedFix<'a> {
             data,
             is_datastore,
             adds_volume,
-            has_unknown_backup,
         })
     }
 
@@ -131,9 +162,12 @@ impl<'a> RankedFix<'a> {
                 [DATA_CORRUPTION.id, ZONE_LOSS.id, NODE_LOSS.id]
             }
             // Otherwise the most frequent failure comes first.
-            FixHarm::LongOutage | FixHarm::UnknownData | FixHarm::Unknown | FixHarm::Conditional => {
-                [NODE_LOSS.id, ZONE_LOSS.id, DATA_CORRUPTION.id]
-            }
+            FixHarm::LongOutage
+            | FixHarm::ManualRecovery
+            | FixHarm::UnknownData
+            | FixHarm::Unknown
+            | FixHarm::BriefOutage
+            | FixHarm::Conditional => [NODE_LOSS.id, ZONE_LOSS.id, DATA_CORRUPTION.id],
         };
         1 + order.iter().position(|id| *id == scenario).unwrap_or(order.len())
     }
@@ -157,7 +191,7 @@ impl<'a> RankedFix<'a> {
         let earlier_fixes = self.earlier_fixes(progress);
         let would_take_all_places = earlier_fixes + 1 == MAX_FIXES;
         (
-            self.harm.can_wait(),
+            self.harm.tier(),
             is_first_round && self.has_had_turn(progress),
             would_take_all_places,
             self.harm,
@@ -195,12 +229,8 @@ impl<'a> RankedFix<'a> {
         }
 
         let (label, tone) = match (candidate.standing, candidate.consequence) {
+            (Standing::NoTarget, _) if candidate.basis == ProblemBasis::MissingFact => ("UNKNOWN", Standing::Unknown),
             (Standing::NoTarget, Consequence::LostData) => ("DATA LOSS", Standing::Fails),
-            (Standing::NoTarget, Consequence::LostWrites)
-                if self.has_unknown_backup && candidate.scenario == DATA_CORRUPTION.id =>
-            {
-                ("UNKNOWN", Standing::Unknown)
-            }
             (Standing::NoTarget, Consequence::LostWrites) => ("LOST WRITES", Standing::NoTarget),
             (Standing::NoTarget, Consequence::Outage) => ("OUTAGE", Standing::NoTarget),
             (standing, _) => (words::verdict_label(standing, false), standing),
@@ -218,15 +248,16 @@ impl<'a> RankedFix<'a> {
     }
 }
 
-/// Whether a datastore still waits for its first fix. One that can wait does not delay the more urgent fixes.
+/// Whether a datastore still waits for its first fix. A fix of a later tier does not delay the more urgent fixes.
 fn is_first_round(remaining: &[RankedFix<'_>], progress: &FixProgress<'_>) -> bool {
-    let all_can_wait = remaining.iter().all(|fix| fix.harm.can_wait());
-    let mut competing = remaining.iter().filter(|fix| all_can_wait || !fix.harm.can_wait());
+    let first_tier = remaining.iter().map(|fix| fix.harm.tier()).min();
+    let mut competing = remaining.iter().filter(|fix| Some(fix.harm.tier()) == first_tier);
     competing.any(|fix| fix.is_datastore && !fix.has_had_turn(progress))
 }
 
-/// Chooses the fixes by harm: lost durable data, then long outages, then caches. Every datastore with such a problem
-/// gets one fix before any gets a second, and components that need the same change share one entry.
+/// Chooses the fixes by harm: lost durable data, then long outages, then caches, and only then requests for facts.
+/// Within a tier, every datastore gets one fix before any gets a second. Components that need the same change share one
+/// entry.
 ///
 /// For example, if MySQL and Redis each have one pod and no backup, the first fix is the backup of MySQL,
 /// which also applies to Redis. The second is a standby for MySQL, and the third a replica for Redis.
@@ -255,7 +286,7 @@ pub(super) fn choose_fixes(candidates: &[FixCandidate], components: &[ScreenComp
         let mut others = Vec::new();
         for alike in remaining.extract_if(.., |fix| chosen.has_same_fix(fix)) {
             // A component that only needs the change for a lesser reason must not appear to fail.
-            if alike.harm.can_wait() == chosen.harm.can_wait() {
+            if alike.harm.tier() == chosen.harm.tier() {
                 others.extend(alike.names.into_iter().filter(|name| named.insert(*name)));
             }
         }
