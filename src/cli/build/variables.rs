@@ -20,7 +20,8 @@ pub(crate) fn has_substitutions(files: &FileSet) -> bool {
     files.mentions(&["postBuild"])
 }
 
-/// Adds an error for each undefined variable, in place of the rule's warning about the same script.
+/// Adds an error for each undefined variable, in place of the rule's warning about the same script. Returns whether
+/// there is any.
 ///
 /// The `builds` of an entry show more than the built-in engine does, but they cover only that entry.
 pub(crate) fn add_undefined_variables(
@@ -30,7 +31,7 @@ pub(crate) fn add_undefined_variables(
     builds: &BuildResults,
     former: FormerFiles,
     console: &mut Console,
-) {
+) -> bool {
     // The variables of the builds point into the sources of the builds, which begin with those of the files.
     let sources = if args.build { &builds.sources } else { &*files.sources };
     let mut repository = BuildRepository::new(&args.from, sources, former);
@@ -51,7 +52,9 @@ pub(crate) fn add_undefined_variables(
     errors.retain(|error| seen.insert((span_of(&error.primary.place), error.title.clone())));
 
     found.retain(|warning| !errors.iter().any(|error| supersedes(error, warning)));
+    let has_errors = !errors.is_empty();
     found.extend(errors);
+    has_errors
 }
 
 fn supersedes(error: &Diagnostic, warning: &Diagnostic) -> bool {

@@ -58,6 +58,7 @@ pub(super) fn check_paths(
         rego,
         runner: &runner,
         since: since.as_ref(),
+        checks_variables: true,
     };
     let mut results = run_rules(collected, None, check, ProgressLine::new(output), output)?;
     if results.is_empty && !may_be_nothing {
@@ -75,6 +76,11 @@ pub(super) fn check_paths(
         Some(None) => Some(compare_results(&results, &results)),
         Some(Some(former)) => {
             let revision = args.since.as_deref();
+            // The search reads the whole repository, and an old variable matters only if one is undefined now.
+            let check = FileCheck {
+                checks_variables: results.has_undefined_variables,
+                ..check
+            };
             let former = run_rules(
                 former,
                 revision,
@@ -161,6 +167,8 @@ struct FileCheck<'a> {
     rego: Option<&'a RegoRules>,
     runner: &'a BuildRunner,
     since: Option<&'a InputHistory>,
+    /// Whether to search for the undefined variables of Flux.
+    checks_variables: bool,
 }
 
 /// The findings in a set of files.
@@ -177,6 +185,7 @@ struct FileCheckResults {
     inventory: RevisionInventory,
     /// Whether no file is of a supported kind.
     is_empty: bool,
+    has_undefined_variables: bool,
 }
 
 /// Runs every rule over files. They are those of an earlier `revision`, or else those of the checkout.
@@ -193,6 +202,7 @@ fn run_rules(
         rego,
         runner,
         since,
+        checks_variables,
     } = check;
     let mut file_set = FileSet::read(collected.texts).deployed_by(collected.pipelines.into_values().collect());
     let marked = check_byte_order_marks(&file_set, &collected.with_bom);
@@ -262,9 +272,10 @@ fn run_rules(
             .any(|label| is_skipped(&label.place))
     };
     let mut judged = rules::check_files(&file_set);
-    if has_substitutions(&file_set) {
+    let mut has_undefined_variables = false;
+    if checks_variables && has_substitutions(&file_set) {
         let former = read_former()?.unwrap_or_default();
-        add_undefined_variables(&mut judged, args, &file_set, &builds, former, output);
+        has_undefined_variables = add_undefined_variables(&mut judged, args, &file_set, &builds, former, output);
     }
     judged.retain(|found| !shows_skipped(found));
     builds.revise_findings(&mut judged, &file_set);
@@ -332,6 +343,7 @@ fn run_rules(
     );
     file_set.terraform().name_subjects(&mut findings);
     Ok(FileCheckResults {
+        has_undefined_variables,
         document,
         findings,
         read,
