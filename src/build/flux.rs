@@ -19,6 +19,7 @@ use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, plain};
 use crate::env::paths;
 use crate::knowledge::placeholders::placeholder;
+use crate::kubernetes::deployers::flux_release_name;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::parse_inline_yaml;
 
@@ -195,15 +196,7 @@ pub(super) fn translate_release(
 
 fn release_name(deployer: &FoundDeployer) -> String {
     const MAX_LENGTH: usize = 53;
-    let own = &deployer.name.name;
-    let name = match (
-        given_text(deployer.spec(), "releaseName"),
-        given_text(deployer.spec(), "targetNamespace"),
-    ) {
-        (Some(name), _) => name.to_owned(),
-        (None, Some(namespace)) => format!("{namespace}-{own}"),
-        (None, None) => own.clone(),
-    };
+    let name = flux_release_name(&deployer.object);
     if name.len() <= MAX_LENGTH {
         return name;
     }

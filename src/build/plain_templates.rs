@@ -1,11 +1,10 @@
-//! Reads the templates of an "app of apps" chart without Helm, if they are manifests with a few values filled in.
+//! Reads the templates of a local chart without Helm, if they are manifests with a few values filled in.
 //!
-//! Such a chart holds the deployers of a whole cluster, so without them nothing else in the repository has an owner.
+//! People often write such templates for their own databases, and for the Applications of a whole cluster.
 //! A template may print literals and values, and choose its lines with `if`. Any other template stays unread.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use super::listing::{has_extension, is_chart};
@@ -19,40 +18,12 @@ use crate::kubernetes::tree::ObjectTree;
 const MARK: char = '\u{a4}';
 /// Bounds the growth of a template that prints a large value many times.
 const MAX_PRINTED_BYTES: usize = 1 << 20;
-const DEPLOYER_LINES: [&str; 4] = [
-    "kind: Application",
-    "kind: ApplicationSet",
-    "kind: HelmRelease",
-    "kind: Kustomization",
-];
 
-/// The templates among the `files` whose chart has a deployer.
-pub(crate) fn list_deployer_templates<'a>(
-    revisions: [&BuildRepository; 2],
-    files: impl Iterator<Item = &'a PathBuf>,
-) -> Vec<&'a PathBuf> {
-    let find_chart = |path: &'a Path| revisions.iter().find_map(|revision| chart_of(revision, path));
-    let manifests = files.filter(|path| has_extension(path, &["yaml", "yml"]));
-    let templates = Vec::from_iter(manifests.filter_map(|path| Some((path, find_chart(path)?))));
-
-    let mut charts = BTreeSet::new();
-    for (path, chart) in &templates {
-        if !charts.contains(chart) && revisions.iter().any(|revision| has_deployer(revision, path)) {
-            charts.insert(*chart);
-        }
-    }
-    let chosen = templates.into_iter().filter(|(_, chart)| charts.contains(chart));
-    chosen.map(|(path, _)| path).collect()
-}
-
-fn has_deployer(repository: &BuildRepository, path: &Path) -> bool {
-    let text = repository.peek_text(path).unwrap_or_default();
-    text.lines().any(|line| DEPLOYER_LINES.contains(&line.trim_end()))
-}
-
-fn chart_of<'a>(repository: &BuildRepository, template: &'a Path) -> Option<&'a Path> {
+/// The chart that has a file among its YAML templates.
+pub(crate) fn chart_of<'a>(repository: &BuildRepository, template: &'a Path) -> Option<&'a Path> {
     let directories = template.ancestors().filter(|above| above.ends_with("templates"));
-    directories.map(directory_of).find(|chart| is_chart(repository, chart))
+    let chart = directories.map(directory_of).find(|chart| is_chart(repository, chart));
+    chart.filter(|_| has_extension(template, &["yaml", "yml"]))
 }
 
 /// The objects of a template, with the chart's default values. Their spans point into the template.

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-use crate::kubernetes::deployers::{DeployerType, is_k3s_chart};
+use crate::kubernetes::deployers::{DeployerType, flux_release_name, is_k3s_chart};
 use crate::kubernetes::tree::ObjectTree;
 
 /// One chart of a Flux HelmRelease, an Argo CD Application or a HelmChart of k3s.
@@ -36,7 +36,7 @@ impl<'a> UnrenderedRelease<'a> {
         let name = object.text("metadata.name");
         let spec = &object["spec"];
         match DeployerType::of(object) {
-            Some(DeployerType::HelmRelease) => vec![Self::from_flux(name, spec)],
+            Some(DeployerType::HelmRelease) => vec![Self::from_flux(object)],
             Some(DeployerType::Application) => {
                 let sources = spec["sources"].items().iter().chain(spec.get("source"));
                 sources.map(|source| Self::from_argo(name, spec, source)).collect()
@@ -53,9 +53,8 @@ impl<'a> UnrenderedRelease<'a> {
         }
     }
 
-    fn from_flux(name: &str, spec: &'a Value) -> Self {
-        let target = spec["targetNamespace"].as_str();
-        let default_name = target.map_or_else(|| name.to_owned(), |target| format!("{target}-{name}"));
+    fn from_flux(release: &'a Value) -> Self {
+        let spec = &release["spec"];
         // An OCIRepository is usually named after its chart.
         let chart = spec
             .at("chart.spec.chart")
@@ -63,9 +62,9 @@ impl<'a> UnrenderedRelease<'a> {
             .or(spec.at("chartRef.name").as_str());
         Self {
             chart: last_segment(chart),
-            target,
+            target: spec["targetNamespace"].as_str(),
             values: parse_values(&spec["values"]),
-            name: spec["releaseName"].as_str().map_or(default_name, str::to_owned),
+            name: flux_release_name(release),
         }
     }
 

@@ -18,6 +18,7 @@ pub(crate) mod migration_sources;
 pub(crate) mod placeholders;
 #[cfg(feature = "live")]
 pub(crate) mod prometheus_login;
+pub(crate) mod providers;
 pub(crate) mod provisioners;
 pub(crate) mod quantities;
 pub(crate) mod redis_clients;

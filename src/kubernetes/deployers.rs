@@ -28,6 +28,16 @@ impl DeployerType {
     }
 }
 
+/// The name that Flux gives the Helm release of a HelmRelease, before it shortens a long name.
+pub(crate) fn flux_release_name(release: &impl ObjectTree) -> String {
+    let name = release.text("metadata.name");
+    match (release.text("spec.releaseName"), release.text("spec.targetNamespace")) {
+        ("", "") => name.to_owned(),
+        ("", target) => format!("{target}-{name}"),
+        (written, _) => written.to_owned(),
+    }
+}
+
 /// Whether it is a HelmChart of k3s, which installs a chart too. `--build` does not expand it.
 pub(crate) fn is_k3s_chart(object: &impl ObjectTree) -> bool {
     object.text("kind") == "HelmChart" && object.text("apiVersion").starts_with("helm.cattle.io/")

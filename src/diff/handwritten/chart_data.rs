@@ -2,13 +2,13 @@
 
 use serde_json::Value;
 
-use super::needs::programs::find_operated_group;
 use super::sides::{ChartPackage, UnrenderedChart};
 use super::value_paths::{child_path, child_values, last_name, parent_path, path_prefixes, value_at};
 use crate::diff::Step;
 use crate::diff::path::format_path;
 use crate::knowledge::engines::{KnownEngine, lists_word};
 use crate::knowledge::keys::{has_word, split_words};
+use crate::knowledge::providers::find_operated_group;
 use crate::kubernetes::data_hints::{is_engine_name, without_server_ending};
 use crate::kubernetes::tree::ObjectTree;
 

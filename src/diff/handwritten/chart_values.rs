@@ -23,6 +23,7 @@ use crate::kubernetes::tree::ObjectTree;
 const ROUTINE: &str = "the chart was not rendered, so the effect of this value is unknown";
 const FIXED_TEMPLATE: &str = "the API server refuses to change the claim templates of a StatefulSet";
 const BACKUP_WORDS: &str = "backup backups volsync";
+const COPY_WORDS: &str = "dump dumps snapshot snapshots";
 /// A container below such a key has a database's image only for its programs.
 const TOOL_WORDS: &str = "init backup backups dump restore job jobs cronjob cronjobs metrics exporter client wait";
 
@@ -325,7 +326,13 @@ impl<'a> ValuesComparison<'a> {
     fn is_in_backup(&self, path: &[Step]) -> bool {
         let keys = map_keys(path);
         let is_velero_schedule = keys.contains(&"schedules") && (self.old.name == "velero" || keys.contains(&"velero"));
-        is_velero_schedule || keys.iter().any(|key| has_word(key, BACKUP_WORDS))
+        is_velero_schedule || path_prefixes(path).any(|prefix| self.is_backup_section(prefix))
+    }
+
+    /// Without a schedule, a section about snapshots may only define a class or a controller.
+    fn is_backup_section(&self, path: &[Step]) -> bool {
+        let key = last_name(path);
+        has_word(key, BACKUP_WORDS) || has_word(key, COPY_WORDS) && self.before(path)["schedule"].is_set()
     }
 
     pub(super) fn ends_any_backup(&self) -> bool {
@@ -338,7 +345,7 @@ impl<'a> ValuesComparison<'a> {
         let is_in_backup = self.is_in_backup(path);
         let is_turned_off = self.before(path) == true && self.after(path) != true;
         let ends = match last_name(path) {
-            "enabled" => is_turned_off && has_word(last_name(parent), BACKUP_WORDS),
+            "enabled" => is_turned_off && self.is_backup_section(parent),
             "backup" | "backups" | "backupEnabled" | "backupsEnabled" => is_turned_off && self.after(path) == false,
             "suspend" | "paused" | "disabled" => {
                 is_in_backup && self.before(parent).is_set() && self.after(path) == true

@@ -4,18 +4,9 @@ use similar::{DiffOp, TextDiff};
 
 use super::alerts::{is_rule_file, lost_alerts_rating};
 use super::configs::ConfigVersions;
-use super::sides::ManifestLine;
+use super::sides::{ConfigFile, ManifestLine};
 use crate::diff::kubernetes::whole_change;
 use crate::diff::{Change, ChangeKind, Difference, Risk, RiskRating};
-
-pub(crate) struct ConfigFile {
-    /// As `hagen check` names it.
-    name: String,
-    before: String,
-    /// `None` if the file is deleted.
-    after: Option<String>,
-    changes: Vec<Change>,
-}
 
 impl ConfigFile {
     /// `None` if hagen cannot compare the file. `has_alerts` tells whether any file has an alert after the change.

@@ -2,15 +2,15 @@
 //!
 //! The fields of an object are compared and rated as those of rendered output are. `lowering` then lets all but a few
 //! of those ratings pass, and `hazards` raises what endangers data. `removal` rates the objects that leave the files.
-//! An object that does not change can still be lost through the objects around it: `ownership` and `replacement` compare
-//! its deployers, and `needs` what it depends on.
+//! An object that does not change can still be lost through the objects around it: `ownership` and `replacement`
+//! compare its deployers, and `providers` what it needs.
 
 mod alerts;
 mod backups;
 mod chart_data;
 mod chart_values;
 mod chart_versions;
-pub(crate) mod config_files;
+mod config_files;
 mod configs;
 mod environment;
 mod fields;
@@ -23,6 +23,7 @@ mod needs;
 mod objects;
 mod ownership;
 mod pods;
+mod providers;
 mod pruning;
 mod releases;
 mod removal;
@@ -40,11 +41,10 @@ use serde_json::Value;
 use super::kubernetes::{rate_creation, whole_change};
 use super::renames::merge_renames;
 use super::{ChangeKind, Comparison, Difference, RiskRating};
-use config_files::ConfigFile;
 use environment::IndexedEnvironment;
 use fields::LocatedChange;
 use index::object_name;
-use sides::{ManifestEnvironment, ManifestLine, ManifestObject, ManifestSides};
+use sides::{ConfigFile, ManifestEnvironment, ManifestLine, ManifestObject, ManifestSides};
 
 /// The result of comparing both sides of a change. Nothing in it is masked yet.
 #[derive(Default)]

@@ -13,8 +13,7 @@ use super::releases::{find_owned_data, target_namespace};
 use super::removal::{rate_deletion, rate_lost_data};
 use super::sides::ManifestObject;
 use crate::diff::{Risk, RiskRating};
-use crate::import::releases::UnrenderedRelease;
-use crate::kubernetes::deployers::DeployerType;
+use crate::kubernetes::deployers::{DeployerType, flux_release_name};
 use crate::kubernetes::tree::ObjectTree;
 
 /// A change for which Flux uninstalls a release before it installs it again.
@@ -38,7 +37,7 @@ impl ReinstallCause {
             Some(Self::StorageNamespace)
         } else if target_namespace(old) != target_namespace(new) {
             Some(Self::TargetNamespace)
-        } else if release_name(&old.value) != release_name(&new.value) {
+        } else if flux_release_name(&*old.value) != flux_release_name(&*new.value) {
             Some(Self::ReleaseName)
         } else if !keeps_release && charts.is_some_and(|(before, after)| before != after) {
             Some(Self::ChartName)
@@ -74,10 +73,6 @@ impl ReinstallCause {
 fn storage_namespace(release: &Value) -> &str {
     let written = release.at("spec.storageNamespace").as_str();
     written.unwrap_or_else(|| release.text("metadata.namespace"))
-}
-
-fn release_name(release: &Value) -> Option<String> {
-    Some(UnrenderedRelease::read_all(release).pop()?.name)
 }
 
 /// What becomes of the link between an object and its deployer.

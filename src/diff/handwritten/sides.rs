@@ -6,8 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::config_files::ConfigFile;
-use crate::diff::Step;
+use crate::diff::{Change, Step};
 use crate::kubernetes::deployers::DeployerType;
 use crate::kubernetes::id::ObjectId;
 
@@ -124,6 +123,16 @@ pub(crate) struct ManifestEnvironment {
     pub new: Vec<ManifestObject>,
     /// The old and the new form of each changed patch, laid over its target if that is known.
     pub patches: Vec<[ManifestObject; 2]>,
+}
+
+/// A changed file that is no manifest, but configures a program that hagen knows.
+pub(crate) struct ConfigFile {
+    /// As `hagen check` names it.
+    pub(super) name: String,
+    pub(super) before: String,
+    /// `None` if the file is deleted.
+    pub(super) after: Option<String>,
+    pub(super) changes: Vec<Change>,
 }
 
 /// A changed file whose effect on the cluster is not, or not fully, compared.

@@ -145,7 +145,7 @@ fn find_unbounded_slots_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
         };
         let Some(place) = place else { continue };
         let mut finding = RULE
-            .finding(place, full_disk_title(&server.name()))
+            .finding(place, full_disk_title(server.name()))
             .worse_if_higher(Amount::Unbounded)
             .label(if limit.is_some() {
                 "no limit"

@@ -46,6 +46,12 @@ fn a_change_that_endangers_data_stops() {
         ),
         ("postgresql: {enabled: true}", "true", "false", "database"),
         ("backup: {enabled: true}", "true", "false", "backup is turned off"),
+        (
+            "snapshotAgent: {enabled: true, schedule: '@daily'}",
+            "true",
+            "false",
+            "backup is turned off",
+        ),
         ("env: [{name: DB_HOST, value: one}]", "one", "two", "another datastore"),
         ("externalDatabase: {host: one}", "one", "two", "another datastore"),
         (
@@ -144,6 +150,7 @@ fn other_changes_pass() {
         ("persistence: {one: {existingClaim: data}}", "one", "two"),
         ("persistence: {one: {type: emptyDir, size: 1Gi}}", "one", "two"),
         ("persistence: {enabled: false, storageClass: one}", "one", "two"),
+        ("snapshotController: {enabled: true}", "true", "false"),
         ("env: {DB_HOST: one}", "one", "one.shop.svc"),
     ] {
         check_edit("app", values, [from, to], 0, "only its values");

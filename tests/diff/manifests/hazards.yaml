@@ -315,6 +315,10 @@ operators:
   - {with: cluster, edit: ["instances: 3 => instances: 1"], risk: data-loss}
   - {with: cluster, edit: ["synchronous: => # synchronous:"], risk: data-loss}
   - {with: cluster, edit: ["20Gi => 10Gi"], risk: recreate}
+  - with: cluster
+    given: ["  plugins =>   managed: {services: {additional: [{selectorType: rw, serviceTemplate: {metadata: {name: public}}}]}}\n  plugins"]
+    edit: ["managed => # managed"]
+    risk: outage
   - {with: cluster, edit: ["team: sales => cnpg.io/hibernation: 'on'"], risk: outage}
   - {with: cluster, given: &edb ["postgresql.cnpg.io => postgresql.k8s.enterprisedb.io"], edit: ["instances: 3 => instances: 1"], risk: data-loss}
   - {with: zalando, remove: zalando, risk: data-loss}

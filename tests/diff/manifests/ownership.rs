@@ -291,3 +291,19 @@ fn a_template_that_needs_helm_in_one_revision_is_not_compared() {
     shell.edit(TEMPLATE, "| quote", "| upper");
     assert_in_every_mode(&shell, 0, "not compared: k8s/cluster/templates/data.yaml");
 }
+
+#[test]
+fn the_data_in_a_plain_template_is_compared_without_helm() {
+    let template = "k8s/cluster/templates/claim.yaml";
+    let shell = committed(&[
+        ("k8s/cluster/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n"),
+        (template, CLAIM),
+    ]);
+    shell.write(
+        template,
+        &format!("{{{{- if .Values.keep }}}}\n{CLAIM}{{{{- end }}}}\n"),
+    );
+    assert_in_every_mode(&shell, 1, "PersistentVolumeClaim shop/uploads");
+    shell.write(VALUES, "keep: true\n");
+    assert_in_every_mode(&shell, 0, "may merge");
+}

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::entries::DeployedSide;
 use super::files::{ChangedFiles, file_name};
 use crate::build::listing::{is_chart_part, is_yaml_or_json};
-use crate::diff::handwritten::config_files::ConfigFile;
+use crate::diff::handwritten::sides::ConfigFile;
 use crate::scan::is_template_name;
 
 /// Returns those of the `unread` files that hagen can compare.
@@ -35,10 +35,10 @@ pub(super) fn compare_config_files<'p>(
 
 /// The settings of a template are unknown until it is rendered, and a deployed file gives objects.
 fn is_plain_file(side: &DeployedSide, path: &Path) -> bool {
-    !is_template_name(file_name(path))
-        && !is_chart_part(&side.repository, path)
-        && !side.data_files.contains(path)
-        && !(is_yaml_or_json(path) && side.repository.peek_manifest(path).objects().next().is_some())
+    if is_template_name(file_name(path)) || is_chart_part(&side.repository, path) || side.data_files.contains(path) {
+        return false;
+    }
+    !is_yaml_or_json(path) || side.repository.peek_manifest(path).objects().next().is_none()
 }
 
 fn has_any_alert(files: &ChangedFiles<'_>, side: &DeployedSide) -> bool {

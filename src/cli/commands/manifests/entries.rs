@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::files::ChangedFiles;
 use super::request::SidesBuild;
 use crate::build::listing::is_chart;
-use crate::build::plain_templates::{list_deployer_templates, read_plain_template};
+use crate::build::plain_templates::{chart_of, read_plain_template};
 use crate::build::repository::display_name;
 use crate::build::survey::{RepositorySurvey, RepositorySurveyor, SurveyedEntry};
 use crate::build::{BuildEntry, BuildOutput, BuildProgress, BuildRepository, BuildRunner, ChartDirectory};
@@ -179,7 +179,8 @@ pub(super) fn read_revisions(
 /// A template that only one revision can read would make its objects look added or removed.
 fn list_plain_templates<'a>(files: &'a ChangedFiles<'_>, old: &mut BuildRepository) -> Vec<&'a PathBuf> {
     let mut new = old.open_checkout();
-    let mut templates = list_deployer_templates([old, &new], files.selected.iter());
+    let is_template = |path: &&PathBuf| chart_of(old, path).or_else(|| chart_of(&new, path)).is_some();
+    let mut templates = Vec::from_iter(files.selected.iter().filter(is_template));
     let is_readable = |revision: &mut BuildRepository, path: &Path| {
         !revision.is_file(path) || read_plain_template(revision, path).is_some()
     };

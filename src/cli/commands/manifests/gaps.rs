@@ -14,8 +14,7 @@ use super::unread_files::{describe_file, digest_content};
 use crate::build::listing::is_chart_part;
 use crate::build::survey::EntryOrigin;
 use crate::build::unapplied::{UnappliedReason, digest_of};
-use crate::diff::handwritten::config_files::ConfigFile;
-use crate::diff::handwritten::sides::UncomparedFile;
+use crate::diff::handwritten::sides::{ConfigFile, UncomparedFile};
 
 pub(super) struct ChangeGaps<'a> {
     files: &'a ChangedFiles<'a>,

@@ -218,7 +218,8 @@ impl<'a> ManifestConverter<'a> {
             lone_patches: self.list_lone_patches(side),
         };
 
-        // A plain file finds its ConfigMaps and sources in other plain files. A build must not take those of another build.
+        // A plain file finds its ConfigMaps and sources in other plain files. A build must not take those of another
+        // build.
         let is_plain = |entry: &SurveyedEntry| entry.reached.len() == 1;
         let mut shared_charts = ChartReader::new(files.top, &read_file);
         for (index, entry) in side.survey.entries.iter().enumerate() {

@@ -2,13 +2,13 @@
 
 use serde_json::Value;
 
-use super::programs::{DEFAULT_CLASS, find_operated_group};
 use crate::diff::handwritten::index::IndexedSide;
 use crate::diff::handwritten::kinds::is_cloudnative_cluster;
 use crate::diff::handwritten::releases::target_namespace;
 use crate::diff::handwritten::roles::DataRole;
 use crate::diff::handwritten::sides::ManifestObject;
 use crate::knowledge::keys::has_word;
+use crate::knowledge::providers::{DEFAULT_CLASS, find_operated_group};
 use crate::kubernetes::data_hints::is_class_key;
 use crate::kubernetes::kinds::group_and_kind;
 use crate::kubernetes::tree::ObjectTree;
@@ -17,7 +17,7 @@ use crate::kubernetes::tree::ObjectTree;
 const SECRET_WORDS: &str = "credential credentials repository secret secrets";
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum NeededKind {
+pub(crate) enum NeededKind {
     Secret,
     PersistentVolume,
     StorageClass,
@@ -36,11 +36,11 @@ impl NeededKind {
         Self::ClusterImageCatalog,
     ];
 
-    pub(super) fn parse(kind: &str) -> Option<Self> {
+    pub(crate) fn parse(kind: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|known| known.name() == kind)
     }
 
-    pub(super) const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Secret => "Secret",
             Self::PersistentVolume => "PersistentVolume",
@@ -69,7 +69,7 @@ impl NeededKind {
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct NeededObject {
+pub(crate) struct NeededObject {
     pub kind: NeededKind,
     namespace: String,
     pub name: String,
@@ -77,7 +77,7 @@ pub(super) struct NeededObject {
 
 impl NeededObject {
     /// Ignores the namespace for a kind that has none.
-    pub(super) fn new(kind: NeededKind, namespace: &str, name: &str) -> Self {
+    pub(crate) fn new(kind: NeededKind, namespace: &str, name: &str) -> Self {
         let namespace = match kind {
             NeededKind::Secret | NeededKind::ImageCatalog => namespace,
             NeededKind::PersistentVolume
@@ -94,14 +94,14 @@ impl NeededObject {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum ProgramRole {
+pub(crate) enum ProgramRole {
     Driver,
     Plugin,
     Operator,
 }
 
 impl ProgramRole {
-    pub(super) const fn effect_of_loss(self) -> &'static str {
+    pub(crate) const fn effect_of_loss(self) -> &'static str {
         match self {
             Self::Driver => "its volumes can no longer be mounted or created",
             Self::Plugin => "its WAL archiving and its backups end",
@@ -111,14 +111,14 @@ impl ProgramRole {
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct NeededProgram {
+pub(crate) struct NeededProgram {
     pub role: ProgramRole,
     /// An API group, a plugin or a provisioner. For a StorageClass that the files lack, it is the name of that class.
     pub identifier: String,
 }
 
 impl NeededProgram {
-    pub(super) fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let identifier = &self.identifier;
         match self.role {
             ProgramRole::Driver if identifier == DEFAULT_CLASS => "the driver of the default StorageClass".to_owned(),
@@ -130,13 +130,13 @@ impl NeededProgram {
 }
 
 #[derive(Default)]
-pub(super) struct ObjectDemands {
+pub(crate) struct ObjectDemands {
     pub objects: Vec<NeededObject>,
     pub programs: Vec<NeededProgram>,
 }
 
 impl ObjectDemands {
-    pub(super) fn read(object: &ManifestObject, sides: [&IndexedSide<'_>; 2]) -> Self {
+    pub(crate) fn read(object: &ManifestObject, sides: [&IndexedSide<'_>; 2]) -> Self {
         let mut demands = Self::default();
         demands.add_programs(object);
         demands.add_references(object.value.text("metadata.namespace"), "spec", &object.value["spec"]);

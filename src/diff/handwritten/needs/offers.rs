@@ -3,7 +3,6 @@
 use serde_json::Value;
 
 use super::demands::{NeededKind, NeededObject};
-use super::programs::ProgramOffer;
 use crate::diff::Step;
 use crate::diff::handwritten::chart_data::format_values_path;
 use crate::diff::handwritten::pods::read_lasting_pod;
@@ -12,6 +11,7 @@ use crate::diff::handwritten::value_paths::{changed_leaves, last_name, value_at}
 use crate::diff::path::map_keys;
 use crate::knowledge::image::ImageName;
 use crate::knowledge::keys::has_word;
+use crate::knowledge::providers::ProgramOffer;
 use crate::kubernetes::data_hints::is_class_key;
 use crate::kubernetes::tree::ObjectTree;
 
@@ -29,13 +29,13 @@ const SECRET_NAME_PATHS: [&str; 5] = [
 ];
 
 #[derive(Default)]
-pub(super) struct ObjectOffers {
+pub(crate) struct ObjectOffers {
     pub objects: Vec<NeededObject>,
     pub programs: Vec<ProgramOffer>,
 }
 
 impl ObjectOffers {
-    pub(super) fn read(object: &ManifestObject) -> Self {
+    pub(crate) fn read(object: &ManifestObject) -> Self {
         let names = list_program_names(object);
         Self {
             objects: list_objects(object),
@@ -94,7 +94,7 @@ fn collect_class_names<'a>(values: &'a Value, names: &mut Vec<&'a str>) {
 }
 
 /// The value that a change turns off, so that a chart no longer installs or keeps its CRDs.
-pub(super) fn find_definitions_switch(old: &UnrenderedChart, new: &UnrenderedChart) -> Option<String> {
+pub(crate) fn find_definitions_switch(old: &UnrenderedChart, new: &UnrenderedChart) -> Option<String> {
     let is_switch = |path: &[Step]| {
         let keys = map_keys(path);
         keys.iter()

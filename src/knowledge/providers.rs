@@ -6,7 +6,7 @@
 use crate::knowledge::engines::lists_word;
 
 /// Stands for the name of the default StorageClass, if the files do not show it.
-pub(super) const DEFAULT_CLASS: &str = "(default)";
+pub(crate) const DEFAULT_CLASS: &str = "(default)";
 
 /// These words say that a name belongs to a provider, and not to an application or a database.
 const PROVIDER_WORDS: &str = "controller crd crds csi driver operator provisioner";
@@ -79,14 +79,14 @@ static KNOWN_PROGRAMS: [KnownProgram; 18] = [
 ];
 
 /// The API group of the datastore that a chart creates for an operator.
-pub(in crate::diff::handwritten) fn find_operated_group(chart: &str) -> Option<&'static str> {
+pub(crate) fn find_operated_group(chart: &str) -> Option<&'static str> {
     let program = KNOWN_PROGRAMS.iter().find(|it| lists_word(it.store_charts, chart))?;
     program.serves.split(' ').next()
 }
 
 /// Many programs have one chart for their CRDs, and another for their pods.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum ProgramPart {
+pub(crate) enum ProgramPart {
     Controller,
     Definitions,
 }
@@ -99,14 +99,14 @@ enum ProgramIdentity {
 }
 
 #[derive(PartialEq, Eq)]
-pub(super) struct ProgramOffer {
+pub(crate) struct ProgramOffer {
     identity: ProgramIdentity,
     pub part: ProgramPart,
 }
 
 impl ProgramOffer {
     /// `None` unless the name is that of a provider.
-    pub(super) fn from_name(name: &str) -> Option<Self> {
+    pub(crate) fn from_name(name: &str) -> Option<Self> {
         let has_word = |list: &str| split_name(name).any(|word| lists_word(list, word));
         let words = Vec::from_iter(split_name(name).filter(|word| !lists_word(FILLER_WORDS, word)));
         let key = words.join("-");
@@ -130,7 +130,7 @@ impl ProgramOffer {
     }
 
     /// Takes an API group, a provisioner, a plugin or the name of a StorageClass.
-    pub(super) fn serves(&self, identifier: &str) -> bool {
+    pub(crate) fn serves(&self, identifier: &str) -> bool {
         match &self.identity {
             ProgramIdentity::Known(program) => program.serves.split(' ').any(|end| identifier.ends_with(end)),
             ProgramIdentity::Named(words) => words.iter().all(|word| has_label(identifier, word)),
