@@ -1,8 +1,10 @@
-//! Reads the templates of a local chart without Helm, if they are manifests with a few values filled in.
+//! Reads the templates of a local chart without Helm, as far as they are manifests with a few values filled in.
 //!
-//! People often write such templates for their own databases, and for the Applications of a whole cluster.
-//! A template may print literals and values, and choose its lines with `if`. Any other template stays unread.
+//! People often write such templates for their own databases, and for the Applications of a whole cluster. hagen
+//! evaluates literals, values, and an `if` on a value. Any other action stays as it is written if it is part of a line.
+//! If it stands for whole lines, or opens a block, those lines are left out.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -26,8 +28,15 @@ pub(crate) fn chart_of<'a>(repository: &BuildRepository, template: &'a Path) -> 
     chart.filter(|_| has_extension(template, &["yaml", "yml"]))
 }
 
-/// The objects of a template, with the chart's default values. Their spans point into the template.
-pub(crate) fn read_plain_template(repository: &mut BuildRepository, path: &Path) -> Option<ManifestFile> {
+pub(crate) struct PlainTemplate {
+    /// The spans of its objects point into the template.
+    pub manifest: ManifestFile,
+    /// The actions that only Helm can evaluate, as they are written.
+    pub unknown_actions: BTreeSet<String>,
+}
+
+/// Uses the chart's default values. `None` if what remains of the template is no valid manifest.
+pub(crate) fn read_plain_template(repository: &mut BuildRepository, path: &Path) -> Option<PlainTemplate> {
     let values = repository.manifest(&chart_of(repository, path)?.join("values.yaml"));
     let file = repository.source_index(path);
     let source = &repository.sources[file as usize];
@@ -41,7 +50,10 @@ pub(crate) fn read_plain_template(repository: &mut BuildRepository, path: &Path)
         }
         visit_scalars(document, &|scalar| scalar.text = masked.fill_in(&scalar.text).into());
     }
-    manifest.fault.is_none().then_some(manifest)
+    manifest.fault.is_none().then_some(PlainTemplate {
+        manifest,
+        unknown_actions: masked.unknown_actions,
+    })
 }
 
 /// An action in the place of a key may print whole lines.
@@ -58,29 +70,69 @@ fn has_marked_key(node: &Node) -> bool {
 enum TemplateAction {
     Comment,
     Print(String),
-    If(bool),
-    Else,
+    /// It prints something that only Helm knows.
+    Unknown,
+    /// Opens a block. `None` unless it is an `if` whose condition is known.
+    Open(Option<bool>),
+    /// `None` if it has a condition of its own.
+    Else(Option<bool>),
     End,
 }
 
 impl TemplateAction {
-    /// `body` is the text between the braces. `None` for an action that only Helm can evaluate.
-    fn parse(body: &str, values: &Node) -> Option<Self> {
-        let body = body.trim_matches('-').trim();
-        Some(match body {
-            "else" => Self::Else,
+    /// `body` is the text between the braces.
+    fn parse(body: &str, values: &Node) -> Self {
+        let (keyword, rest) = body.split_once(char::is_whitespace).unwrap_or((body, ""));
+        match keyword {
+            "if" => Self::Open(test_condition(rest, values)),
+            "range" | "with" | "define" | "block" => Self::Open(None),
+            "else" => Self::Else(rest.is_empty().then_some(true)),
             "end" => Self::End,
             _ if body.starts_with("/*") => Self::Comment,
-            _ => match (body.strip_prefix("if not "), body.strip_prefix("if ")) {
-                (Some(path), _) => Self::If(!is_truthy(find_value(path, values)?)),
-                (None, Some(path)) => Self::If(is_truthy(find_value(path, values)?)),
-                (None, None) => Self::Print(
-                    read_literal(body)
-                        .map(str::to_owned)
-                        .or_else(|| print_value(body, values))?,
-                ),
-            },
-        })
+            _ => {
+                let text = read_literal(body).map(str::to_owned);
+                text.or_else(|| print_value(body, values))
+                    .map_or(Self::Unknown, Self::Print)
+            }
+        }
+    }
+}
+
+fn test_condition(condition: &str, values: &Node) -> Option<bool> {
+    match condition.strip_prefix("not ") {
+        Some(reference) => Some(!is_truthy(find_value(reference, values)?)),
+        None => Some(is_truthy(find_value(condition, values)?)),
+    }
+}
+
+/// A block of the template that has not ended yet.
+#[derive(Clone, Copy)]
+struct OpenBlock {
+    /// Whether the text of its current branch is kept.
+    is_taken: bool,
+    /// Whether an `else` would be taken.
+    takes_else: bool,
+}
+
+impl OpenBlock {
+    const WHOLE_TEMPLATE: Self = Self {
+        is_taken: true,
+        takes_else: false,
+    };
+
+    /// No branch of an unknown condition is taken.
+    fn open_within(self, condition: Option<bool>) -> Self {
+        Self {
+            is_taken: self.is_taken && condition == Some(true),
+            takes_else: self.is_taken && condition == Some(false),
+        }
+    }
+
+    fn enter_else(self, condition: Option<bool>) -> Self {
+        Self {
+            is_taken: self.takes_else && condition == Some(true),
+            takes_else: false,
+        }
     }
 }
 
@@ -146,6 +198,8 @@ fn find_action(text: &str, from: usize) -> Option<Range<usize>> {
 struct MaskedTemplate {
     text: String,
     printed: Vec<String>,
+    printed_bytes: usize,
+    unknown_actions: BTreeSet<String>,
     /// Whether the last line has anything but spaces.
     is_within_line: bool,
 }
@@ -156,37 +210,51 @@ impl MaskedTemplate {
             return None;
         }
         let mut masked = Self::default();
-        let mut printed_bytes = 0;
-        // For each open `if`: whether its current branch and all those around it are taken.
-        let mut taken = vec![true];
+        let mut blocks = vec![OpenBlock::WHOLE_TEMPLATE];
         while let Some(range) = find_action(template, masked.text.len()) {
-            let is_taken = *taken.last()?;
-            masked.push_text(&template[masked.text.len()..range.start], is_taken);
-            let written = &template[range];
-            match TemplateAction::parse(written.strip_prefix("{{")?.strip_suffix("}}")?, values)? {
-                TemplateAction::Print(text) if is_taken => {
-                    printed_bytes += text.len();
-                    masked
-                        .push_mark(text, written)
-                        .filter(|()| printed_bytes <= MAX_PRINTED_BYTES)?;
-                    continue;
-                }
-                TemplateAction::Comment | TemplateAction::Print(_) => {}
-                // The spaces that stand for a branch would become part of a value.
-                TemplateAction::If(_) | TemplateAction::Else | TemplateAction::End if masked.is_within_line => {
-                    return None;
-                }
-                TemplateAction::If(condition) => taken.push(is_taken && condition),
-                TemplateAction::Else => {
-                    taken.pop();
-                    taken.push(*taken.last()? && !is_taken);
-                }
-                TemplateAction::End => drop(taken.pop()),
-            }
-            masked.push_text(written, false);
+            masked.push_text(&template[masked.text.len()..range.start], blocks.last()?.is_taken);
+            let mut following = template[range.end..].chars();
+            let ends_line = following.find(|c| *c != ' ').is_none_or(|c| matches!(c, '\r' | '\n'));
+            masked.push_action(&template[range], ends_line, values, &mut blocks)?;
         }
         masked.push_text(&template[masked.text.len()..], true);
-        (taken.len() == 1).then_some(masked)
+        (blocks.len() == 1).then_some(masked)
+    }
+
+    fn push_action(
+        &mut self,
+        written: &str,
+        ends_line: bool,
+        values: &Node,
+        blocks: &mut Vec<OpenBlock>,
+    ) -> Option<()> {
+        let body = written.strip_prefix("{{")?.strip_suffix("}}")?.trim_matches('-').trim();
+        let action = TemplateAction::parse(body, values);
+        let block = *blocks.last()?;
+        if matches!(
+            action,
+            TemplateAction::Unknown | TemplateAction::Open(None) | TemplateAction::Else(None)
+        ) {
+            self.unknown_actions.insert(body.to_owned());
+        }
+
+        let is_whole_lines = !self.is_within_line && ends_line || body.contains("nindent");
+        match action {
+            TemplateAction::Print(text) if block.is_taken => return self.push_mark(text, written),
+            TemplateAction::Unknown if block.is_taken && !is_whole_lines => {
+                return self.push_mark(format!("{{{{ {body} }}}}"), written);
+            }
+            TemplateAction::Comment | TemplateAction::Print(_) | TemplateAction::Unknown => {}
+            // The spaces that stand for a branch would become part of a value.
+            TemplateAction::Open(_) | TemplateAction::Else(_) | TemplateAction::End if self.is_within_line => {
+                return None;
+            }
+            TemplateAction::Open(condition) => blocks.push(block.open_within(condition)),
+            TemplateAction::Else(condition) => *blocks.last_mut()? = block.enter_else(condition),
+            TemplateAction::End => drop(blocks.pop()),
+        }
+        self.push_text(written, false);
+        Some(())
     }
 
     /// A text that is left out becomes spaces, and keeps its line ends.
@@ -202,12 +270,13 @@ impl MaskedTemplate {
         }
     }
 
-    /// `None` if the text spans lines, or if its number is longer than the `action` that it replaces.
+    /// `None` if the text spans lines or is past the limit, or if its number is longer than the `action` that it replaces.
     fn push_mark(&mut self, text: String, action: &str) -> Option<()> {
         let width = action.len().checked_sub(2 * MARK.len_utf8())?;
         let number = self.printed.len().to_string();
         let padding = "0".repeat(width.checked_sub(number.len())?);
-        if text.contains('\n') || action.contains('\n') {
+        self.printed_bytes += text.len();
+        if text.contains('\n') || action.contains('\n') || self.printed_bytes > MAX_PRINTED_BYTES {
             return None;
         }
         self.text.push_str(&format!("{MARK}{padding}{number}{MARK}"));

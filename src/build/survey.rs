@@ -11,7 +11,7 @@ use super::entry::{BuildEntry, ClusterChoice};
 use super::expanded::ExpandedEntry;
 use super::listing::{find_kustomization, is_chart_part, is_kustomization, is_yaml_or_json};
 use super::manifest::ManifestFile;
-use super::plain_templates::read_plain_template;
+use super::plain_templates::{PlainTemplate, read_plain_template};
 use super::queue::{BuildProgress, expand_entry};
 use super::record::BuildError;
 use super::repository::{BuildRepository, directory_of};
@@ -295,7 +295,7 @@ impl<'a> RepositorySurveyor<'a> {
         let mut read = Vec::new();
         for path in self.templates {
             if self.repository.is_file(path)
-                && let Some(manifest) = read_plain_template(self.repository, path)
+                && let Some(PlainTemplate { manifest, .. }) = read_plain_template(self.repository, path)
                 && !rendered.contains(&manifest.file)
             {
                 self.repository.replace_manifest(manifest);

@@ -74,6 +74,7 @@ fn advise_on_cluster(keys: &[&str], risk: Risk) -> Option<&'static str> {
             "storage" | "walStorage" | "tablespaces" | "postgresUID" | "postgresGID",
             ..,
         ] => "keep the old value, or move the data to new instances or a new Cluster",
+        ["spec", "managed", "roles", "login" | "ensure"] => "keep the role until its clients use another one",
         ["spec", "managed", "services", "additional", ..] => "keep the Service until its clients use another one",
         ["spec", "plugins" | "backup", ..] | ["metadata", "annotations", "cnpg.io/skipWalArchiving"] => KEEP_ARCHIVE,
         ["spec", "minSyncReplicas" | "maxSyncReplicas"]

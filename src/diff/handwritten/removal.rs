@@ -10,7 +10,7 @@ use super::releases::takes_backups;
 use super::roles::DataRole;
 use super::sides::ManifestObject;
 use crate::diff::{Risk, RiskRating};
-use crate::kubernetes::kinds::WORKLOADS;
+use crate::kubernetes::kinds::{WORKLOADS, group_and_kind};
 use crate::kubernetes::tree::ObjectTree;
 
 pub(super) fn rate_removal(environment: &IndexedEnvironment<'_>, object: &ManifestObject) -> RiskRating {
@@ -45,7 +45,13 @@ pub(super) fn rate_deletion(environment: &IndexedEnvironment<'_>, object: &Manif
         return rating;
     }
 
-    if read_lasting_pod(&object.value).is_some() {
+    if group_and_kind(&object.value) == ("postgresql.cnpg.io", "Pooler") {
+        RiskRating::new(
+            Risk::Outage,
+            "the pool stops, so its remaining clients reach no database",
+        )
+        .by("merge the new address of its clients first, then this change")
+    } else if read_lasting_pod(&object.value).is_some() {
         RiskRating::new(
             Risk::RollingRestart,
             "its pods stop, and its remaining clients get no answer",

@@ -292,6 +292,10 @@ workloads:
     given: ["example.com/web:1.4.0 => mysql:8.0", "persistentVolumeClaim: {claimName: uploads} => hostPath: {path: /disk1}"]
     edit: ["disk1 => disk2"]
     risk: data-loss
+  - with: web
+    given: ["example.com/web:1.4.0 => minio/minio", "persistentVolumeClaim: {claimName: uploads} => hostPath: {path: /disk1}"]
+    edit: ["disk1 => disk2"]
+    risk: data-loss
   - {with: postgres, edit: ["16.8 => 17.5"], risk: outage, says: from major version 16 to 17, at: "17.5"}
   - {with: postgres, edit: ["16.8 => 17.5", "15.1 => 15.2"], risk: outage, at: "17.5"}
   - {with: postgres, edit: ["16.8 => 16.9", "15.1 => 18.1"], risk: rolling-restart}
@@ -319,6 +323,7 @@ operators:
     given: ["  plugins =>   managed: {services: {additional: [{selectorType: rw, serviceTemplate: {metadata: {name: public}}}]}}\n  plugins"]
     edit: ["managed => # managed"]
     risk: outage
+  - {with: cluster, given: ["  plugins =>   managed: {roles: [{name: app, login: true}]}\n  plugins"], edit: ["login: true => login: false"], risk: outage}
   - {with: cluster, edit: ["team: sales => cnpg.io/hibernation: 'on'"], risk: outage}
   - {with: cluster, given: &edb ["postgresql.cnpg.io => postgresql.k8s.enterprisedb.io"], edit: ["instances: 3 => instances: 1"], risk: data-loss}
   - {with: zalando, remove: zalando, risk: data-loss}
@@ -340,6 +345,7 @@ operators:
   - {with: search, edit: ["fast => slow"], risk: data-loss, says: storage class}
   - {with: cluster, given: ["imageName => # image"], edit: ["# image => imageName"], risk: data-loss, says: status.image, at: imageName}
   - {with: database, edit: ["owner: wiki => ensure: absent"], risk: data-loss, says: drops the database}
+  - {with: database, given: ["Database => Pooler"], remove: database, risk: outage}
   - {with: database, remove: database, risk: reload}
   - {with: bucket, remove: bucket, risk: data-loss, says: it is a bucket}
   - {with: bucket, given: &orphan ["Delete => Orphan"], remove: bucket, risk: none}

@@ -307,3 +307,38 @@ fn the_data_in_a_plain_template_is_compared_without_helm() {
     shell.write(VALUES, "keep: true\n");
     assert_in_every_mode(&shell, 0, "may merge");
 }
+
+#[test]
+fn the_parts_of_a_template_that_need_helm_are_left_out() {
+    let template = "k8s/cluster/templates/claim.yaml";
+    let claim = r#"apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ include "shop.fullname" . }}-data
+  labels:
+    {{- include "shop.labels" . | nindent 4 }}
+  {{- with .Values.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  storageClassName: {{ .Values.class | default "fast" }}
+"#;
+    for (old, new, status, text) in [
+        ("fast", "slow", 1, "k8s/cluster/templates/claim.yaml:11"),
+        (
+            "-data",
+            "-files",
+            1,
+            r#"the PVC `{{ include "shop.fullname" . }}-data`"#,
+        ),
+        (r#"default "fast""#, "upper", 0, "not compared"),
+        ("nindent 4", "nindent 6", 0, "not compared"),
+    ] {
+        let shell = committed(&[
+            ("k8s/cluster/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n"),
+            (template, claim),
+        ]);
+        shell.write(template, &claim.replace(old, new));
+        assert_in_every_mode(&shell, status, text);
+    }
+}

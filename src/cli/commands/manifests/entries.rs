@@ -176,16 +176,21 @@ pub(super) fn read_revisions(
     Ok([old, new].map(Rc::new))
 }
 
-/// A template that only one revision can read would make its objects look added or removed.
 fn list_plain_templates<'a>(files: &'a ChangedFiles<'_>, old: &mut BuildRepository) -> Vec<&'a PathBuf> {
     let mut new = old.open_checkout();
     let is_template = |path: &&PathBuf| chart_of(old, path).or_else(|| chart_of(&new, path)).is_some();
     let mut templates = Vec::from_iter(files.selected.iter().filter(is_template));
-    let is_readable = |revision: &mut BuildRepository, path: &Path| {
-        !revision.is_file(path) || read_plain_template(revision, path).is_some()
-    };
-    templates.retain(|path| is_readable(old, path) && is_readable(&mut new, path));
+    templates.retain(|path| is_read_alike(old, &mut new, path));
     templates
+}
+
+/// Otherwise its objects or their fields would look removed, although Helm may still render them.
+fn is_read_alike(old: &mut BuildRepository, new: &mut BuildRepository, template: &Path) -> bool {
+    if !old.is_file(template) || !new.is_file(template) {
+        return true;
+    }
+    let versions = read_plain_template(old, template).zip(read_plain_template(new, template));
+    versions.is_some_and(|(before, after)| after.unknown_actions.is_subset(&before.unknown_actions))
 }
 
 fn list_named_entries(files: &ChangedFiles<'_>, options: &SidesBuild<'_>, old: &BuildRepository) -> Vec<NamedEntry> {

@@ -18,7 +18,7 @@ pub(super) struct RemovalDoubts<'a> {
     /// The deployers that have gained an unread source.
     newly_opaque: BTreeSet<ObjectId>,
     has_new_generator: bool,
-    /// The kinds in the added templates and unreadable files, each with the names in the file and with its stem.
+    /// The kinds in the changed templates and the added unreadable files, each with the names in the file and with its stem.
     templated: BTreeSet<(String, String)>,
     /// The Kustomizations that an added root includes, each with that root.
     overlaid: BTreeMap<&'a Path, &'a Path>,
@@ -33,7 +33,7 @@ impl<'a> RemovalDoubts<'a> {
         unread: impl Iterator<Item = &'u Path>,
     ) -> Self {
         let mut templated = BTreeSet::new();
-        for path in unread.filter(|path| !old.repository.is_file(path)) {
+        for path in unread.filter(|path| !old.repository.is_file(path) || is_unread_template(new, path)) {
             let is_unreadable = is_yaml_or_json(path) && new.repository.peek_manifest(path).fault.is_some();
             if (is_unreadable || is_chart_part(&new.repository, path) || is_template_name(file_name(path)))
                 && let Some(text) = new.repository.peek_text(path)
@@ -104,6 +104,10 @@ impl<'a> RemovalDoubts<'a> {
         let is_left_behind = is_generated || self.new.survey.undeployed.contains(&placed.file);
         is_left_behind && (self.has_new_generator || deployers.iter().any(|id| self.newly_opaque.contains(id)))
     }
+}
+
+fn is_unread_template(side: &DeployedSide, path: &Path) -> bool {
+    is_chart_part(&side.repository, path) && !side.survey.deployed.contains(path)
 }
 
 /// Pairs each kind in a text that is no YAML with the names that follow it, and with the `stem` of the file.

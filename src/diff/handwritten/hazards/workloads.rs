@@ -20,12 +20,14 @@ pub(super) fn compare_workloads(old: &Value, new: &Value) -> Vec<ObjectHazard> {
     let servers = PersistentServer::find_all(&old_pod);
     let mut hazards = Vec::from_iter(compare_replicas(old, new, !servers.is_empty()));
     let lost_claim = find_lost_claim(&old_pod, &new_pod);
+    let has_claim = !mounted_claims(&old_pod, true).is_empty();
     for server in &servers {
         let Some(container) = find_successor(server, &new_pod) else {
             continue;
         };
         hazards.extend(compare_images(server.container, container));
-        if server.engine.is_database && lost_claim.is_none() {
+        // For other engines, `mounts` rates the path of a PVC, because it also reads their settings.
+        if (server.engine.is_database || !has_claim) && lost_claim.is_none() {
             hazards.extend(find_moved_data(server, [&old_pod, &new_pod], container));
         }
     }
