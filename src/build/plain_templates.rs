@@ -270,7 +270,7 @@ impl MaskedTemplate {
         }
     }
 
-    /// `None` if the text spans lines or is past the limit, or if its number is longer than the `action` that it replaces.
+    /// `None` if the text spans lines or is past the limit, or if its number is longer than the `action`.
     fn push_mark(&mut self, text: String, action: &str) -> Option<()> {
         let width = action.len().checked_sub(2 * MARK.len_utf8())?;
         let number = self.printed.len().to_string();

@@ -58,7 +58,7 @@ pub(crate) struct RepositorySurvey {
     pub deployed: BTreeSet<PathBuf>,
     /// The files that only undeployed files lead to.
     pub undeployed: BTreeSet<PathBuf>,
-    /// The templates that were read without Helm. Each of them is an entry.
+    /// The templates that were read without Helm, perhaps in part. Each of them is an entry.
     pub plain_templates: BTreeSet<PathBuf>,
 }
 
