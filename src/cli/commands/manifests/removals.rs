@@ -18,7 +18,8 @@ pub(super) struct RemovalDoubts<'a> {
     /// The deployers that have gained an unread source.
     newly_opaque: BTreeSet<ObjectId>,
     has_new_generator: bool,
-    /// The kinds in the changed templates and the added unreadable files, each with the names in the file and with its stem.
+    /// The kinds in the changed templates and the added unreadable files, each with the names in the file and
+    /// with its stem.
     templated: BTreeSet<(String, String)>,
     /// The Kustomizations that an added root includes, each with that root.
     overlaid: BTreeMap<&'a Path, &'a Path>,
