@@ -178,9 +178,17 @@ pub(super) fn read_revisions(
 
 fn list_plain_templates<'a>(files: &'a ChangedFiles<'_>, old: &mut BuildRepository) -> Vec<&'a PathBuf> {
     let mut new = old.open_checkout();
-    let is_template = |path: &&PathBuf| chart_of(old, path).or_else(|| chart_of(&new, path)).is_some();
-    let mut templates = Vec::from_iter(files.selected.iter().filter(is_template));
-    templates.retain(|path| is_read_alike(old, &mut new, path));
+    let mut templates = Vec::new();
+    for path in &files.selected {
+        let Some(chart) = chart_of(old, path).or_else(|| chart_of(&new, path)) else {
+            continue;
+        };
+        // Most changes leave a chart alone, and then both revisions read its templates in the same way.
+        let inputs = [path, &chart.join("values.yaml"), &chart.join("Chart.yaml")];
+        if !inputs.iter().any(|input| files.is_changed(input)) || is_read_alike(old, &mut new, path) {
+            templates.push(path);
+        }
+    }
     templates
 }
 
