@@ -7,9 +7,11 @@ use super::environment::IndexedEnvironment;
 use super::needs::Dependent;
 use super::needs::demands::{NeededKind, NeededObject, NeededProgram};
 use super::needs::offers::{ObjectOffers, find_definitions_switch};
+use super::releases::target_namespace;
 use super::sides::ManifestObject;
 use crate::diff::{Risk, RiskRating};
 use crate::knowledge::providers::{ProgramOffer, ProgramPart};
+use crate::kubernetes::tree::ObjectTree;
 
 const SAFE_ORDER: &str = "merge the removal or migration of what needs it first, then this change";
 
@@ -32,26 +34,38 @@ impl IndexedEnvironment<'_> {
         let switch = charts.find_map(|(before, after)| find_definitions_switch(before, after))?;
         let (need, dependent) = self.find_served(old)?;
         Some(RiskRating::unrated(format!(
-            "with `{switch}` turned off, Helm may delete the CRDs of `{}`, and so {}; merge the annotation \
+            "with `{switch}` turned off, Helm may delete the CRDs of `{}` together with {}; merge the annotation \
              `helm.sh/resource-policy: keep` on those CRDs first, then this change",
             need.identifier,
             dependent.name()
         )))
     }
 
-    /// The first need that a release meets.
-    fn find_served(&self, release: &ManifestObject) -> Option<(NeededProgram, Dependent<'_>)> {
-        let offers = ObjectOffers::read(release).programs;
-        let mut needs = offers.iter().flat_map(|offer| self.needs().served_by(offer, release));
+    /// The first need that a program of this object meets.
+    fn find_served(&self, provider: &ManifestObject) -> Option<(NeededProgram, Dependent<'_>)> {
+        let offers = ObjectOffers::read(provider).programs;
+        let mut needs = offers.iter().flat_map(|offer| self.needs().served_by(offer, provider));
         needs.next().map(|(need, dependent)| (need.clone(), *dependent))
     }
 
-    /// Rates a release that is uninstalled, even if the program is installed again at once.
-    pub(super) fn rate_uninstalled_provider(&self, release: &ManifestObject) -> Option<RiskRating> {
-        if !release.is_release() {
+    /// The first need that is met by a program in a namespace.
+    fn find_served_from(&self, namespace: &str) -> Option<(NeededProgram, Dependent<'_>)> {
+        let providers = self.needs().offered_programs.iter().map(|(_, provider)| *provider);
+        let mut residents = providers.filter(|provider| {
+            provider.value.text("metadata.namespace") == namespace || target_namespace(provider) == Some(namespace)
+        });
+        residents.find_map(|provider| self.find_served(provider))
+    }
+
+    /// Rates a release or a Namespace whose deletion uninstalls a program, even if that is installed again at once.
+    pub(super) fn rate_uninstalled_provider(&self, object: &ManifestObject) -> Option<RiskRating> {
+        let (need, dependent) = if object.value["kind"] == "Namespace" {
+            self.find_served_from(object.value.text("metadata.name"))?
+        } else if object.is_release() {
+            self.find_served(object)?
+        } else {
             return None;
-        }
-        let (need, dependent) = self.find_served(release)?;
+        };
         Some(RiskRating::unrated(format!(
             "{} is uninstalled while {} needs it, which may delete its CRDs with all their objects",
             need.describe(),

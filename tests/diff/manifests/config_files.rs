@@ -71,6 +71,15 @@ fn a_file_that_becomes_unreadable_is_not_compared() {
 }
 
 #[test]
+fn a_file_in_another_encoding_is_not_compared() {
+    let shell = committed(&[REDIS]);
+    let wide = format!("\u{feff}{}", REDIS.1);
+    let bytes = Vec::from_iter(wide.encode_utf16().flat_map(u16::to_le_bytes));
+    std::fs::write(shell.path().join(REDIS.0), bytes).unwrap();
+    gate(&shell, "").prints("not compared: k8s/redis.conf");
+}
+
+#[test]
 fn only_the_last_alert_must_stay() {
     let shell = committed(&[RULES, ("k8s/more.yaml", RULES.1)]);
     remove(&shell, RULES.0);

@@ -460,6 +460,8 @@ replacement:
 needs:
   - {with: cluster operator, remove: operator, risk: data-loss, says: the operator of `postgresql.cnpg.io` is removed while Cluster shop/orders}
   - {with: claim operator, remove: operator, risk: reload}
+  - {with: cluster operator namespace, given: &system ["{name: shop}} => {name: system}}"], remove: namespace, risk: data-loss, says: is uninstalled}
+  - {with: claim operator namespace, given: *system, remove: namespace, risk: reload}
   - {with: cluster operator, edit: ["0.26.0 => 1.0.0"], risk: reload}
   - {with: cluster operator, edit: ["name: platform => name: postgres"], risk: data-loss, says: may delete its CRDs}
   - {with: cluster operator, given: ["chart: cloudnative-pg => chart: plugin-barman-cloud"], remove: operator, risk: data-loss, says: WAL archiving}

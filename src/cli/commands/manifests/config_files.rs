@@ -22,8 +22,11 @@ pub(super) fn compare_config_files<'p>(
         let Some(before) = old.repository.peek_text(path) else {
             continue;
         };
-        let after = new.repository.peek_text(path);
-        // A file that is no longer readable has not been deleted.
+        // These programs read no other encoding. A file that is no longer readable has not been deleted.
+        let after = new
+            .repository
+            .peek_bytes(path)
+            .and_then(|bytes| String::from_utf8(bytes).ok());
         if after.is_none() && new.repository.is_file(path) {
             continue;
         }
