@@ -28,7 +28,7 @@
 //! | `verdict` | compares the derived times with the targets, and finds what would fix them | `assess`, `blueprint`, `document`, `plan`, `procedure` |
 //! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure`, `verdict`, `knowledge`, `kubernetes` |
 //! | [`scan`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics`, `knowledge`, `kubernetes` |
-//! | `build` | reads an untrusted repository: follows Flux and Argo CD from each entry, with or without Kustomize and Helm | `document`, `diagnostics`, `env`, `scan`, `knowledge`, `kubernetes` |
+//! | `manifest_build` | reads an untrusted repository: follows Flux and Argo CD from each entry, with or without Kustomize and Helm | `document`, `diagnostics`, `env`, `scan`, `knowledge`, `kubernetes` |
 //! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `assess`, `blueprint`, `document`, `diagnostics`, `scan`, `plan`, `render`, `verdict`, `knowledge`, `kubernetes` |
 //! | [`policies`] | evaluates the user's Rego policies | `blueprint`, `document`, `diagnostics`, `env`, `render`, `rules` |
 //! | [`verify`] | reads the rendered bytes back, each file and then the references between files | `render`, `blueprint`, `document`, `diagnostics`, `scan`, `rules`, `knowledge`, `kubernetes` |
@@ -49,7 +49,6 @@
 mod admission;
 mod assess;
 pub mod blueprint;
-mod build;
 pub mod cli;
 mod compat;
 pub mod diagnostics;
@@ -61,6 +60,7 @@ mod knowledge;
 mod kubernetes;
 pub mod loading;
 mod location;
+mod manifest_build;
 pub mod plan;
 #[cfg(feature = "rego")]
 pub mod policies;
@@ -76,7 +76,7 @@ pub mod verify;
 pub mod write;
 
 #[cfg(fuzzing)]
-pub use self::build::fuzzing;
+pub use self::manifest_build::fuzzing;
 
 // The released name.
 pub use self::scan as estate;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::constants::{self as constant, Constant};
 use super::derivation::{Actor, Derivation, Term};
-use super::people::LEAST_FOR_PEOPLE;
+use super::detection::LEAST_FOR_PEOPLE;
 use super::requirement::{RecoveryResource, RequirementStatus};
 use super::time::{Bound, Millis};
 

@@ -3,7 +3,7 @@
 use super::Estimate;
 use super::constants::{DNS_TTL, NODE_START};
 use super::derivation::{Derivation, Term};
-use super::people::{self, Alarm};
+use super::detection::{self, Alarm};
 pub(crate) use super::step_times::{command_time, copy_time, pod_start_time};
 use super::survival::readiness::start_step;
 use super::survival::standby::delayed_replay_time;
@@ -64,7 +64,7 @@ pub(crate) fn notice_time(blueprint: &Blueprint, lost: &str, has_survivor: bool)
     } else {
         (String::new(), Alarm::region_down(blueprint, lost))
     };
-    people::time_to_respond(blueprint, &item, alarm).into()
+    detection::time_to_respond(blueprint, &item, alarm).into()
 }
 
 /// The witnesses notice the silence, and it lasts.

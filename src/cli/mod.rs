@@ -38,8 +38,8 @@ pub struct Failure {
     pub hint: Option<String>,
 }
 
-impl From<crate::build::BuildError> for Failure {
-    fn from(error: crate::build::BuildError) -> Self {
+impl From<crate::manifest_build::BuildError> for Failure {
+    fn from(error: crate::manifest_build::BuildError) -> Self {
         Self::new(crate::report::one_line(&error.why)).hint(crate::report::one_line(&error.hint))
     }
 }

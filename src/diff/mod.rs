@@ -12,9 +12,10 @@ mod finishing;
 pub(crate) mod fixed_fields;
 mod gaps;
 pub(crate) mod handwritten;
+mod irreversible;
 mod kubernetes;
-mod lasting;
 mod layout;
+mod live_endpoints;
 mod mask;
 mod mask_handwritten;
 mod mask_scope;
@@ -23,7 +24,6 @@ pub(crate) mod moves;
 mod path;
 mod patroni;
 mod prometheus;
-mod reach;
 pub(crate) mod ready;
 mod redis;
 mod redis_departures;
@@ -53,10 +53,10 @@ pub(crate) use kubernetes::rendered_values;
 pub(crate) use kubernetes::{CLIENT_SIDE, GITOPS};
 #[cfg(feature = "live")]
 pub(crate) use kubernetes::{parse_objects, scalars_equal};
+pub(crate) use live_endpoints::reach_outside_pods;
+pub use live_endpoints::{Reach, is_rendered, reach};
 pub use mask::Masks;
 pub use path::Step;
-pub(crate) use reach::reach_outside_pods;
-pub use reach::{Reach, is_rendered, reach};
 pub use times::TimeChange;
 
 /// The options of a comparison.
@@ -339,7 +339,7 @@ pub(crate) fn compare_all(
         standby_limits::add_order(blueprint, difference);
     }
     redis_departures::rate_departures(blueprint, &mut all.differences);
-    lasting::rate_lasting_effects(blueprint, set, terraform.is_empty(), &mut all.differences);
+    irreversible::rate_lasting_effects(blueprint, set, terraform.is_empty(), &mut all.differences);
     all.differences = renames::merge_renames(all.differences);
     let moved_nodes = moves::compare_nodes(blueprint, set, state, &dumps);
     // An output that moves nodes must not be applied, so no note may tell how to finish it.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::rest::{JsonFields, insert_nonempty, remove_defaults, take_if, take_map};
+use super::strip_defaults::{JsonFields, insert_nonempty, remove_defaults, take_if, take_map};
 use super::{array_or_empty, str_or_empty};
 use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::units::{Bytes, Cpu, Duration};

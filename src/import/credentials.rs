@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde_json::{Value, json};
 
-use super::rest::{JsonFields, maps_mut};
+use super::strip_defaults::{JsonFields, maps_mut};
 use super::{array_or_empty, str_or_empty};
 use crate::blueprint::credential;
 use crate::blueprint::secrets::{find_in_args, find_in_text};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::kinds::is_workload;
-use super::rest::{JsonFields, insert_nonempty};
+use super::strip_defaults::{JsonFields, insert_nonempty};
 use super::{NamespaceObjects, is_name, places, str_or_empty, writing};
 use crate::blueprint::names;
 use crate::blueprint::units::Duration;

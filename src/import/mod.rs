@@ -24,11 +24,11 @@ mod proposals;
 mod regions;
 pub(crate) mod releases;
 pub(crate) mod repair;
-mod rest;
 mod scope;
 mod services;
 mod shared_spreads;
 mod stores;
+mod strip_defaults;
 mod unknown_objects;
 mod unknown_stores;
 mod value_types;
@@ -131,7 +131,7 @@ fn render_stores(stores: &[ImportedStore], takeovers: &Takeovers) -> String {
         }
         store.notes.iter().for_each(|note| out.push_comment(2, note));
         let mut spec = serde_json::json!(store.spec);
-        rest::remove_nulls(&mut spec);
+        strip_defaults::remove_nulls(&mut spec);
         out.push_entry(2, &store.name, &spec);
     }
     out.into_text()

@@ -114,7 +114,7 @@ fn qualify_claims(namespace: &str, draft: &mut Draft<'_>, taken: &mut BTreeSet<S
         .services
         .values_mut()
         .filter_map(|workload| workload.rest.get_mut("pod")?.as_object_mut());
-    for volume in pods.flat_map(|pod| super::rest::maps_mut(pod, "volumes")) {
+    for volume in pods.flat_map(|pod| super::strip_defaults::maps_mut(pod, "volumes")) {
         let name = volume
             .get_mut("persistentVolumeClaim")
             .and_then(|claim| claim.get_mut("claimName"));

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::container::duration_text;
-use super::rest::{JsonFields, insert_nonempty};
+use super::strip_defaults::{JsonFields, insert_nonempty};
 use super::writing::CommentedYaml;
 use super::{credentials, str_or_empty};
 use crate::blueprint::units::Bytes;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::container::{self, duration_text, port_number};
 use super::controllers::PodController;
 use super::origins::is_managed_by_helm;
-use super::rest::{self, JsonFields, insert_nonempty, take_if, take_map};
+use super::strip_defaults::{self, JsonFields, insert_nonempty, take_if, take_map};
 use super::{NamespaceObjects, array_or_empty, credentials, str_or_empty};
 use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::cron;
@@ -136,7 +136,7 @@ impl ImportedWorkload {
         let kind = str_or_empty(&object["kind"]);
         let hook = str_or_empty(&object["metadata"]["annotations"]["helm.sh/hook"]);
         let mut spec = object["spec"].clone();
-        rest::remove_nulls(&mut spec);
+        strip_defaults::remove_nulls(&mut spec);
         let mut spec = spec.as_object().cloned().unwrap_or_default();
         let mut job_template = take_map(&mut spec, "jobTemplate");
         let mut job = take_map(&mut job_template, "spec");
@@ -157,7 +157,7 @@ impl ImportedWorkload {
                 own.kind, own.name
             ));
         }
-        rest::strip_pod_defaults(&mut pod);
+        strip_defaults::strip_pod_defaults(&mut pod);
         own.extract_credentials(&mut pod, name);
         let first = pod
             .get_mut("containers")
@@ -167,8 +167,8 @@ impl ImportedWorkload {
         let Some(Value::Object(mut first)) = first.filter(|first| first["image"].is_string()) else {
             return Err("it has no container with an image, so it is a patch or is cut off".to_owned());
         };
-        rest::remove_defaults(&mut pod, &json!({"containers": []}));
-        rest::remove_defaults(&mut first, &json!({"name": name}));
+        strip_defaults::remove_defaults(&mut pod, &json!({"containers": []}));
+        strip_defaults::remove_defaults(&mut first, &json!({"name": name}));
         insert_nonempty(
             &mut own.rest,
             "kind",
@@ -176,7 +176,9 @@ impl ImportedWorkload {
         );
         container::import_image(&mut first, &mut own.fields, &mut own.rest);
         container::import_command(&mut first, &mut own.fields);
-        [&mut spec, &mut job].into_iter().for_each(rest::strip_spec_defaults);
+        [&mut spec, &mut job]
+            .into_iter()
+            .for_each(strip_defaults::strip_spec_defaults);
         match kind {
             "CronJob" => own.import_cron_job(&mut spec, &mut job)?,
             "Job" => own.import_job(&mut spec, &mut metadata),
@@ -197,9 +199,9 @@ impl ImportedWorkload {
         own.import_grace_period(&mut pod);
         container::import_resources(&mut first, &mut own.fields);
         container::import_env(&mut first, &mut own.fields, &mut own.rest);
-        insert_nonempty(&mut own.rest, "metadata", rest::user_metadata(object));
+        insert_nonempty(&mut own.rest, "metadata", strip_defaults::user_metadata(object));
         insert_nonempty(&mut job_template, "spec", job);
-        rest::remove_defaults(&mut job_template, &json!({"metadata": {}}));
+        strip_defaults::remove_defaults(&mut job_template, &json!({"metadata": {}}));
         insert_nonempty(&mut spec, "jobTemplate", job_template);
         for (key, part) in [
             ("container", first),
@@ -295,7 +297,7 @@ impl ImportedWorkload {
             "concurrency",
             concurrency.unwrap_or_else(|| "allow".to_owned()),
         );
-        rest::remove_defaults(
+        strip_defaults::remove_defaults(
             spec,
             &json!({"successfulJobsHistoryLimit": 3, "failedJobsHistoryLimit": 1}),
         );
@@ -363,11 +365,11 @@ impl ImportedWorkload {
         };
         related.used.extend(is_rendered.then_some(own));
         let mut spec = service["spec"].clone();
-        rest::remove_nulls(&mut spec);
+        strip_defaults::remove_nulls(&mut spec);
         let mut spec = spec.as_object().cloned().unwrap_or_default();
-        rest::strip_service_defaults(&mut spec, service["metadata"]["uid"].is_string());
-        rest::remove_defaults(&mut spec, &json!({"selector": selector}));
-        if let Some(first) = rest::maps_mut(&mut spec, "ports").next()
+        strip_defaults::strip_service_defaults(&mut spec, service["metadata"]["uid"].is_string());
+        strip_defaults::remove_defaults(&mut spec, &json!({"selector": selector}));
+        if let Some(first) = strip_defaults::maps_mut(&mut spec, "ports").next()
             && let Some(port) = first
                 .get("port")
                 .and_then(Value::as_u64)
@@ -384,9 +386,13 @@ impl ImportedWorkload {
             insert_nonempty(&mut self.fields, "servicePort", (port != target).then_some(port));
             insert_nonempty(&mut self.fields, "protocol", protocol);
         }
-        rest::remove_defaults(&mut spec, &json!({"ports": [{}]}));
+        strip_defaults::remove_defaults(&mut spec, &json!({"ports": [{}]}));
         self.rest.insert("service".to_owned(), spec.into());
-        insert_nonempty(&mut self.rest, "serviceMetadata", rest::user_metadata(service));
+        insert_nonempty(
+            &mut self.rest,
+            "serviceMetadata",
+            strip_defaults::user_metadata(service),
+        );
         insert_nonempty(&mut self.rest, "serviceName", (own != name).then_some(own));
         self.objects.extend(is_rendered.then(|| ("Service", own.to_owned())));
     }
@@ -429,7 +435,11 @@ impl ImportedWorkload {
             if let Some((targets, most)) = targets.zip(scaler["spec"]["maxReplicas"].as_u64()) {
                 replicas["max"] = most.into();
                 insert_nonempty(&mut self.fields, "autoscale", targets);
-                insert_nonempty(&mut self.rest, "autoscalerMetadata", rest::user_metadata(scaler));
+                insert_nonempty(
+                    &mut self.rest,
+                    "autoscalerMetadata",
+                    strip_defaults::user_metadata(scaler),
+                );
                 self.objects.push(("HorizontalPodAutoscaler", scaler_name.to_owned()));
             } else {
                 self.notes.push(format!(

@@ -11,12 +11,12 @@ use super::rule::FileCheckFn;
 use super::view::View;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Span;
+use crate::scan::build_membership::Places;
 use crate::scan::duplicates::DuplicateIndex;
 use crate::scan::kustomize::Kustomize;
 use crate::scan::objects::{list_at, node_at};
 use crate::scan::patches::Patches;
 use crate::scan::placeholders::{conditional_ranges, is_placeholder};
-use crate::scan::places::Places;
 use crate::scan::{FileSet, Kind, has_conditions};
 
 const REPEATED: &str = "one of these objects has another definition, which may be the one in use";

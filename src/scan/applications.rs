@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::FileSet;
+use super::build_membership::{build_directory, split_path};
 use super::embedded::parse_inline_yaml;
 use super::kustomize::{Kustomize, is_path_pattern};
 use super::objects::{Object, list_at, objects_of_kind};
 use super::placeholders::has_template_marker;
-use super::places::{build_directory, split_path};
 use crate::document::Node;
 use crate::kubernetes::tree::ObjectTree;
 

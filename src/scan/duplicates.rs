@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::FileSet;
+use super::build_membership::Places;
 use super::objects::{Object, all_objects};
-use super::places::Places;
 use crate::document::Span;
 
 /// An index of objects by kind, namespace and name.

@@ -8,6 +8,7 @@ pub(crate) mod alertmanager;
 pub(crate) mod aliases;
 pub(crate) mod applications;
 pub(crate) mod backups;
+pub(crate) mod build_membership;
 pub(crate) mod chain;
 mod clusters;
 pub(crate) mod containers;
@@ -21,7 +22,6 @@ pub(crate) mod installed;
 mod jinja;
 mod kind;
 pub(crate) mod kustomize;
-pub(crate) mod makers;
 pub(crate) mod monitors;
 pub(crate) mod mounts;
 pub(crate) mod names;
@@ -30,7 +30,7 @@ pub(crate) mod overlays;
 mod patch;
 pub(crate) mod patches;
 pub(crate) mod placeholders;
-pub(crate) mod places;
+pub(crate) mod pod_creators;
 pub(crate) mod prometheus;
 #[cfg_attr(
     not(feature = "promql"),

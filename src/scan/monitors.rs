@@ -4,9 +4,9 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::FileSet;
+use super::build_membership::Places;
 use super::kustomize::Kustomize;
 use super::objects::{Object, list_at, may_share_namespace, node_at, objects_of_kind, string_map};
-use super::places::Places;
 use super::prometheus::installs;
 use super::selector::Selector;
 use crate::diagnostics::Place;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::build_membership::Places;
 use super::objects::may_share_namespace;
 use super::patches::PatchedCount;
-use super::places::Places;
 use super::replica_ranges::{ScalerRange, scaler_ranges};
 use super::workloads::{ManifestWorkload, Workloads};
 

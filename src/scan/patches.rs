@@ -11,8 +11,8 @@ use super::objects::{Object, all_objects, list_at, may_share_namespace, node_at,
 use super::patch::{PatchDocuments, PatchWrites, VERSION};
 use crate::document::Span;
 use crate::scan::FileSet;
+use crate::scan::build_membership::Places;
 use crate::scan::kustomize::Kustomize;
-use crate::scan::places::Places;
 
 /// A number of pods that a Kustomization sets.
 #[derive(Clone, Copy)]

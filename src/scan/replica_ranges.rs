@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::build_membership::Places;
 use super::objects::{Object, node_at, number_at_or};
 use super::patches::{PatchedCount, Patches};
-use super::places::Places;
 use super::scalers::Scaler;
 use crate::diagnostics::Place;
 

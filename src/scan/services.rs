@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::FileSet;
+use super::build_membership::Places;
 use super::kustomize::{Kustomize, label_maps};
 use super::names::ObjectNames;
 use super::objects::{Object, all_objects, int_at, list_at, list_items, node_at, objects_of_kind, string_map, text_at};
-use super::places::Places;
 use super::selector::{ByLabel, Requirement, Test};
 use crate::document::Node;
 

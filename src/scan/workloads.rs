@@ -20,8 +20,8 @@ use crate::kubernetes::pod_group::{PodGroup, SelectsOwnPods};
 use crate::kubernetes::scheduling::{PlacementRule, PodDomain, RuleKind, SchedulingFields};
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::FileSet;
+use crate::scan::build_membership::Places;
 use crate::scan::kustomize::Kustomize;
-use crate::scan::places::Places;
 
 /// The assumed number of zones; the files do not show the real one.
 pub(crate) const ZONES: i64 = 3;

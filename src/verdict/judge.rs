@@ -8,10 +8,10 @@ use rayon::prelude::*;
 
 use super::acceptance::ScenarioRisks;
 use super::availability::assess_availability;
-use super::likeness::CaveatSets;
 use super::model::{self, Assessment, Figure, Row, SCHEMA, Target};
 use super::recovery::{plan_rebuild, plan_recovery};
 use super::references::{find_uncalled_stores, find_unread_references};
+use super::row_groups::CaveatSets;
 use super::unjudged::find_unjudged;
 use super::urgency::is_notable;
 use crate::assess::derivation::Actor;

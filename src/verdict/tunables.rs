@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use serde_json::{Value, json};
 
 use crate::assess::derivation::{Input, Term, UNSET};
-use crate::assess::people::LEAST_FOR_PEOPLE;
+use crate::assess::detection::LEAST_FOR_PEOPLE;
 use crate::assess::time::Millis;
 use crate::blueprint::raw::Cron;
 use crate::blueprint::units::{Bytes, Duration, Throughput};

@@ -96,9 +96,9 @@ fn files_are_touched_by_env_state_build_and_the_command_line_only() {
             .any(|way| code.contains(way))
     };
     let all = sources();
-    let others = all
-        .iter()
-        .filter(|(module, _, code)| !matches!(module.as_str(), "env" | "state" | "build" | "cli") && touching(code));
+    let others = all.iter().filter(|(module, _, code)| {
+        !matches!(module.as_str(), "env" | "state" | "manifest_build" | "cli") && touching(code)
+    });
     let others: Vec<&str> = others.map(|(_, path, _)| path.as_str()).collect();
     assert!(others.is_empty(), "{others:?}");
 }

@@ -14,7 +14,7 @@ use crate::assess::survival::backup::retention_requirement;
 use crate::assess::survival::existing_backups::ExistingBackups;
 use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::time::{Bound, Time};
-use crate::assess::{constants as constant, dump, people, restore};
+use crate::assess::{constants as constant, detection, dump, restore};
 use crate::blueprint::raw::{ObjectStorage, ObjectStorageKind, Reference, SourceContent};
 use crate::blueprint::units::Duration;
 use crate::blueprint::vendor::Vendor;
@@ -132,7 +132,7 @@ impl<'a> AccountRecovery<'a> {
         });
         let rebuild = constant::ACCOUNT_REBUILD.to_term(blueprint, "").requiring(needs);
         // The monitoring ends with the account, so no alert counts.
-        let decided = people::time_to_respond(blueprint, "", None).then(decide);
+        let decided = detection::time_to_respond(blueprint, "", None).then(decide);
         // The jobs of a deleted account expire nothing any more.
         let expiring = all_backups(blueprint).filter(|_| account.fault == AccountFault::Encrypted);
         let retentions = expiring

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::case::FaultCase;
-use super::hit::Hit;
 use super::limits::require_limits;
+use super::lost_replicas::Hit;
 use super::system::System;
 use super::{place, region, reserve, site};
 use crate::assess::state::{Aftermath, Damage, Load, Loss};

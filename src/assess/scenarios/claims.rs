@@ -6,7 +6,7 @@ use super::restores::emptying_time;
 use super::system::{System, SystemPart};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::survival::declared::{CopySearch, StoreCopy};
 use crate::assess::survival::volumes::{VolumeFault, is_restored, volume_backup_requirement, volume_requirement};

@@ -6,7 +6,7 @@ use super::lifecycle::{probe_failure_time, start_time};
 use super::system::SystemPart;
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::survival::load::load_shortfall;
 use crate::blueprint::service::{LIVENESS, READINESS};
 use crate::blueprint::{Region, Service};

@@ -2,7 +2,7 @@
 
 use super::case::Effect;
 use super::commits::{crash_loss, leaderless_alarm, local_commit, standby_count_field, unconfirmed_standbys};
-use super::hit::{CopyPlacement, Hit};
+use super::lost_replicas::{CopyPlacement, Hit};
 use super::reattachment::or_reattachment;
 use super::system::SystemPart;
 use super::{restores, service};

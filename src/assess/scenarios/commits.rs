@@ -3,7 +3,7 @@
 use super::case::Effect;
 use super::system::SystemPart;
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::requirement::RecoveryResource;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::raw::ConsensusKind;

@@ -5,7 +5,7 @@ use super::{backup, managed};
 use crate::assess::backup_replica::BackupReplica;
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, LagWatch};
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::requirement::{RecoveryResource, Requirement};
 use crate::assess::restore::restore_doubts;
 use crate::assess::survival::backup::undersized_volume;

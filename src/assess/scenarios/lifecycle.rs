@@ -2,7 +2,7 @@
 
 use super::system::SystemPart;
 use crate::assess::derivation::Term;
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::survival::readiness::{start_step, startup_requirement};
 use crate::assess::time::Time;
 use crate::blueprint::Service;

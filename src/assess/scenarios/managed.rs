@@ -2,7 +2,7 @@
 
 use super::case::Effect;
 use super::decision::restore_or_repair;
-use super::hit::Hit;
+use super::lost_replicas::Hit;
 use super::system::{RegionRecovery, SystemPart};
 use crate::assess::constants::{self as constant, Constant};
 use crate::assess::derivation::{Derivation, Term};

@@ -7,7 +7,7 @@ use super::case::Effect;
 use super::cloudnative::{self, CnpgPart};
 use super::commits::{crash_loss, local_commit, no_loss};
 use super::declared;
-use super::hit::Hit;
+use super::lost_replicas::Hit;
 use super::system::StorePart;
 use crate::assess::constants as constant;
 use crate::assess::derivation::Term;

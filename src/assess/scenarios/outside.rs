@@ -7,7 +7,7 @@ use super::region::next_regions;
 use super::system::{System, SystemPart, map_effects};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::region::record_failover;
 use crate::assess::survival::ingress::health_check_requirement;
 use crate::assess::time::{Bound, Time};

@@ -2,7 +2,7 @@
 
 use super::backup::{intact_data, keeps_data};
 use super::case::{Effect, FaultCase};
-use super::hit::Hit;
+use super::lost_replicas::Hit;
 use super::system::{System, SystemPart, map_effects};
 use super::{declared, postgres, redis, region, service, site};
 use crate::assess::constants as constant;

@@ -3,14 +3,14 @@
 use super::case::{Effect, FaultCase};
 use super::commits::{crash_loss, lease_expiry, local_commit, unconfirmed_standbys, unpublished_writes};
 pub(crate) use super::commits::{leaderless_alarm, no_loss};
-use super::hit::{CopyPlacement, Hit};
+use super::lost_replicas::{CopyPlacement, Hit};
 use super::reattachment::or_reattachment;
 use super::system::{System, SystemPart, map_effects};
 use super::{backup, restores, service};
 use super::{cloudnative, merged_cluster};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::survival::standby;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::postgres_settings::{parameter_path, parameter_value, parse_bool};

@@ -2,7 +2,7 @@
 
 use super::case::Effect;
 use super::commits::leaderless_alarm;
-use super::hit::Hit;
+use super::lost_replicas::Hit;
 use super::system::SystemPart;
 use super::worst_case::is_tolerable;
 use crate::assess::constants as constant;

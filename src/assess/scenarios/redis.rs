@@ -1,12 +1,12 @@
 //! Failures of Redis inside its region.
 
 use super::case::{Effect, FaultCase};
-use super::hit::{CopyPlacement, Hit};
+use super::lost_replicas::{CopyPlacement, Hit};
 use super::system::{System, SystemPart};
 use super::{backup, decision, redis_standalone, restores};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::survival::backup::restarts_empty;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::placement::zone_losses;

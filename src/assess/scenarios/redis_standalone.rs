@@ -2,14 +2,14 @@
 
 use super::backup::whole_shard_loss;
 use super::case::Effect;
-use super::hit::Hit;
+use super::lost_replicas::Hit;
 use super::reattachment::{can_reattach, pod_deletion, volume_move};
 use super::redis_persistence::unsaved_writes;
 use super::system::SystemPart;
 use super::{backup, decision, rescheduling, restores, service};
 use crate::assess::constants::{self as constant, Constant};
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::time::Time;
 use crate::blueprint::redis_topology::EPHEMERAL_TOLERATION;
 use crate::blueprint::service::START;

@@ -4,7 +4,7 @@ use super::backup::{archive_loss, keeps_data, snapshot_loss};
 use super::case::{Effect, FaultCase};
 use super::commits::leaderless_alarm;
 use super::decision::{restore_or_repair, time_to_decide};
-use super::hit::Hit;
+use super::lost_replicas::Hit;
 use super::managed;
 use super::system::{System, SystemPart};
 use crate::assess::constants as constant;

@@ -4,8 +4,8 @@ use super::case::{Effect, FaultCase};
 use super::claims::VolumeRecovery;
 use super::cloud_run;
 use super::displacement::{add_caveats, describe_holder, down_effect, name_holder, room_requirement, spared_effect};
-use super::hit::Hit;
 use super::lifecycle::{down_alarm, probe_failure_time, start_time};
+use super::lost_replicas::Hit;
 use super::rescheduling::{
     has_known_replication, has_members, member_failover, member_loss, remaining_pods, return_time,
 };
@@ -14,7 +14,7 @@ use super::worst_case::tolerable_return;
 use crate::assess::constants as constant;
 use crate::assess::counts::describe_pod_shortage;
 use crate::assess::derivation::{Actor, Derivation, Term};
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::assess::requirement::{RecoveryResource, Requirement};
 use crate::assess::survival::load::load_shortfall;
 use crate::assess::survival::placement::PodSite;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::case::Effect;
 use crate::assess::constants::INTERVENTION;
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::people::{self, Alarm};
+use crate::assess::detection::{self, Alarm};
 use crate::blueprint::switch_needs::AddressVariables;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::path;
@@ -50,8 +50,8 @@ pub(crate) fn switch_outages(blueprint: &Blueprint) -> BTreeMap<String, SwitchOu
                 "X-HU-2",
             );
             let work = INTERVENTION.to_term(blueprint, &item).then(follows);
-            let outage =
-                people::time_to_respond(blueprint, &item, Alarm::error_budget(blueprint, service)).then(work.clone());
+            let outage = detection::time_to_respond(blueprint, &item, Alarm::error_budget(blueprint, service))
+                .then(work.clone());
             if all
                 .get(reference.as_str())
                 .is_none_or(|known| !is_job && known.effect.outage.time < outage.time)

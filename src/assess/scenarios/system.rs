@@ -11,8 +11,8 @@ use super::unknown_settings::{UnknownEffect, unknown_effects};
 use crate::assess::callers::CallGraph;
 use crate::assess::constants::{Constant, REPAIR};
 use crate::assess::derivation::{Derivation, Term};
+use crate::assess::detection::{self, Alarm};
 use crate::assess::migrations::{PendingMigration, pending_migrations};
-use crate::assess::people::{self, Alarm};
 use crate::assess::state::RegionShortages;
 use crate::assess::survival::replacements::PlacedCluster;
 use crate::blueprint::declared_stores::DeclaredStore;
@@ -335,7 +335,7 @@ impl<'a, T> SystemPart<'a, T> {
 
     /// Until somebody works on it.
     pub(crate) fn time_to_respond(&self, alarm: impl Into<Option<Alarm>>) -> Derivation {
-        people::time_to_respond(self.blueprint, &self.item, alarm.into())
+        detection::time_to_respond(self.blueprint, &self.item, alarm.into())
     }
 
     /// The alert on the errors of its caller with the highest objective, which fires first.

@@ -6,7 +6,7 @@ use super::system::{System, SystemPart, map_effects};
 use super::{outside, place, postgres};
 use crate::assess::constants as constant;
 use crate::assess::derivation::Derivation;
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::blueprint::{Postgres, PostgresRuntime, Redis};
 use crate::plan::alert_timing;
 

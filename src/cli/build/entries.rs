@@ -6,15 +6,15 @@ use std::path::Path;
 use super::judge::{EntryEnvironment, find_incomplete_lists};
 use super::results::BuildResults;
 use super::unknown_values::find_doubted_releases;
-use crate::build::repository::{display_name, is_refusal};
-use crate::build::{
-    BuildEntry, BuildGap, BuildName, BuildOutput, BuildRepository, BuildRunner, ClusterChoice, ExpandedEntry,
-    expand_entry,
-};
 use crate::cli::Failure;
 use crate::cli::build_progress::ProgressLine;
 use crate::cli::excluded::Excluded;
 use crate::document::Source;
+use crate::manifest_build::repository::{display_name, is_refusal};
+use crate::manifest_build::{
+    BuildEntry, BuildGap, BuildName, BuildOutput, BuildRepository, BuildRunner, ClusterChoice, ExpandedEntry,
+    expand_entry,
+};
 use crate::scan::coverage::KUSTOMIZATION_NAMES;
 
 /// Builds an entry for every cluster to which it deploys.

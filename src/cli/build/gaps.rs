@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use super::judge::count_entry_outputs;
 use super::results::BuildResults;
-use crate::build::BuildGap;
-use crate::build::field::encloses;
 use crate::diagnostics::Place;
 use crate::diagnostics::gap::{CoverageGap, GapReason};
 use crate::document::Span;
 use crate::knowledge::placeholders::has_placeholder;
+use crate::manifest_build::BuildGap;
+use crate::manifest_build::field::encloses;
 use crate::scan::coverage::find_gaps;
 
 impl BuildResults {

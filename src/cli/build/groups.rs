@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::build::BuildOutput;
+use crate::manifest_build::BuildOutput;
 use crate::scan::objects::{all_objects, text_at};
 
 /// Each group judges the common builds again, so builds beyond this many groups stand alone.

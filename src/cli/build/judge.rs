@@ -5,12 +5,12 @@ use std::path::Path;
 
 use super::groups::group_builds;
 use super::unknown_values::{remove_unfounded, shows_unknown_value, with_variables};
-use crate::build::field::encloses;
-use crate::build::record::span_of;
-use crate::build::{BuildGap, BuildOutput, is_deployer};
 use crate::diagnostics::gap::CoverageGap;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Source, Span};
+use crate::manifest_build::field::encloses;
+use crate::manifest_build::record::span_of;
+use crate::manifest_build::{BuildGap, BuildOutput, is_deployer};
 use crate::rules;
 use crate::rules::about::{self, Trees};
 use crate::scan::applications::RESPECT_OPTION;

@@ -22,4 +22,4 @@ pub(crate) use results::{BuildResults, is_build_failure, take_known_failures};
 pub(crate) use targets::build_all;
 pub(crate) use variables::{add_undefined_variables, has_substitutions};
 
-pub(crate) use crate::build::FormerFiles;
+pub(crate) use crate::manifest_build::FormerFiles;

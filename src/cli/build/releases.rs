@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use crate::build::release::{ChartLocation, ChartRelease, ValuesLayer};
-use crate::build::repository::{BuildRepository, directory_of, display_name};
-use crate::build::secrets::all_texts;
-use crate::build::{BuildOwner, DeployedName, ReferencedObjects, find_lone_release};
 use crate::cli::chart_settings::ChartSettings;
 use crate::cli::paths;
 use crate::diagnostics::gap::{CoverageGap, GapReason};
 use crate::document::{Node, Span, plain};
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::release::{ChartLocation, ChartRelease, ValuesLayer};
+use crate::manifest_build::repository::{BuildRepository, directory_of, display_name};
+use crate::manifest_build::secrets::all_texts;
+use crate::manifest_build::{BuildOwner, DeployedName, ReferencedObjects, find_lone_release};
 use crate::scan::FileSet;
 use crate::scan::objects::{list_at, node_at};
 

@@ -9,20 +9,20 @@ use super::entries::{expand_clusters, require_manifests};
 use super::judge::count_entry_outputs;
 use super::releases::{CheckedRelease, chart_sources, find_missing_paths, index_sources};
 use super::results::{BuildResults, FailedBuild};
-use crate::build::job::CollectedJob;
-use crate::build::record::span_of;
-use crate::build::release::ValuesLayer;
-use crate::build::repository::{BuildRepository, directory_of, display_name, is_refusal, start_of};
-use crate::build::runner::JobError;
-use crate::build::{
-    BuildGap, BuildName, BuildOutput, BuildOwner, BuildRunner, ChartDirectory, FormerFiles, ReferencedObjects, helm,
-    kustomize,
-};
 use crate::cli::args::Check;
 use crate::cli::build_progress::ProgressLine;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Span};
+use crate::manifest_build::job::CollectedJob;
+use crate::manifest_build::record::span_of;
+use crate::manifest_build::release::ValuesLayer;
+use crate::manifest_build::repository::{BuildRepository, directory_of, display_name, is_refusal, start_of};
+use crate::manifest_build::runner::JobError;
+use crate::manifest_build::{
+    BuildGap, BuildName, BuildOutput, BuildOwner, BuildRunner, ChartDirectory, FormerFiles, ReferencedObjects, helm,
+    kustomize,
+};
 use crate::report::hash_parts;
 use crate::scan::{FileSet, map_spans};
 

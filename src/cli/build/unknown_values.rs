@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::build::field::encloses;
-use crate::build::record::span_of;
-use crate::build::secrets::all_texts;
-use crate::build::{BuildGap, ExpandedEntry};
 use crate::diagnostics::Diagnostic;
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Source, Span};
 use crate::knowledge::placeholders::{PREFIX, has_placeholder};
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::field::encloses;
+use crate::manifest_build::record::span_of;
+use crate::manifest_build::secrets::all_texts;
+use crate::manifest_build::{BuildGap, ExpandedEntry};
 use crate::scan::{FileSet, Kind};
 
 /// The form in which the rules recognise a value as unknown.

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::results::BuildResults;
-use crate::build::field::encloses;
-use crate::build::record::{UndefinedVariable, span_of};
-use crate::build::{BuildRepository, FormerFiles, find_undefined_variables, list_required_variables};
 use crate::cli::args::Check;
 use crate::cli::output::Console;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Source, Span};
+use crate::manifest_build::field::encloses;
+use crate::manifest_build::record::{UndefinedVariable, span_of};
+use crate::manifest_build::{BuildRepository, FormerFiles, find_undefined_variables, list_required_variables};
 use crate::rules;
 use crate::scan::FileSet;
 

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::build::chart_pull::ChartPuller;
-use crate::build::{
-    self, BuildEntry, BuildRepository, BuildRunner, ChartDirectory, ClusterChoice, ExpandedEntry, FormerFiles,
-};
 use crate::cli::args::charts::ChartsArgs;
 use crate::cli::build_progress::ProgressLine;
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure};
 use crate::diagnostics::gap::GapReason;
+use crate::manifest_build::chart_pull::ChartPuller;
+use crate::manifest_build::{
+    self, BuildEntry, BuildRepository, BuildRunner, ChartDirectory, ClusterChoice, ExpandedEntry, FormerFiles,
+};
 use crate::report::one_line;
 
 pub(super) fn run(args: &ChartsArgs, console: &mut Console) -> Result<ExitStatus, Failure> {
@@ -61,7 +61,7 @@ impl ChartSearch<'_> {
             ..BuildEntry::default()
         };
         let mut progress = ProgressLine::new(self.console);
-        let expanded = build::expand_entry(&mut self.repository, &self.runner, &entry, &mut |step| {
+        let expanded = manifest_build::expand_entry(&mut self.repository, &self.runner, &entry, &mut |step| {
             progress.show(step.finished, step.known);
         });
         match expanded.error {

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::checked::{BlueprintRun, CheckedInput};
 use super::known_findings::{self, PriorFindings, RunFindings};
-use super::own::RegoRules;
+use super::rego::RegoRules;
 use super::since::InputHistory;
 use super::{changed, files, fix, overwrites, templates, wrong_input};
 use crate::blueprint::load::Decoded;

@@ -9,11 +9,10 @@ use super::checked::CheckedInput;
 use super::collect::{CollectedFiles, collect_at_revision, collect_files};
 use super::gaps::{drop_excluded, unread_gaps};
 use super::known_findings::{self, PriorFindings, RunFindings};
-use super::own::RegoRules;
+use super::rego::RegoRules;
 use super::since::InputHistory;
 use crate::blueprint::load;
 use crate::blueprint::raw::{Policy, PolicyLevel};
-use crate::build::BuildRunner;
 use crate::cli::args::Check;
 use crate::cli::build::{
     BuildResults, add_undefined_variables, apply_overlays, build_all, has_edits, has_substitutions, take_known_failures,
@@ -24,6 +23,7 @@ use crate::cli::{Failure, paths};
 use crate::diagnostics::gap::{CoverageGap, GapReason};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::{Document, Source, Span, yaml};
+use crate::manifest_build::BuildRunner;
 use crate::report::coverage::{LocatedGap, list_gaps};
 use crate::rules;
 use crate::rules::about::{self, Trees};

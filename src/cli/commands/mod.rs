@@ -21,13 +21,13 @@ mod known_findings;
 mod live;
 mod manifests;
 mod overwrites;
-#[cfg_attr(not(feature = "rego"), path = "own_absent.rs")]
-mod own;
 mod page;
 mod policy;
 #[cfg(feature = "live")]
 mod preflight;
 mod recover;
+#[cfg_attr(not(feature = "rego"), path = "rego_disabled.rs")]
+mod rego;
 mod render;
 mod rendering;
 mod rules;

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use serde_json::json;
 
-use super::own;
+use super::rego;
 use super::test_result::PolicyTestResult;
 use crate::cli::args::{Policy, PolicyTest, TestFormat};
 use crate::cli::output::Console;
@@ -18,7 +18,7 @@ pub(crate) fn run(args: &Policy, output: &mut Console) -> Result<ExitStatus, Fai
 }
 
 fn test_policies(args: &PolicyTest, output: &mut Console) -> Result<ExitStatus, Failure> {
-    let tests = own::run_tests(args)?;
+    let tests = rego::run_tests(args)?;
     if tests.is_empty() {
         return Err(Failure::new("there is no test").hint("a test is a rule whose name begins with `test_`"));
     }

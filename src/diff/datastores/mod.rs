@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use self::evidence::PodEvidence;
 use self::rendered::{DatastoreManifest, PodProgram, find_manifests};
-use super::reach::{LiveEndpoints, kube_context};
+use super::live_endpoints::{LiveEndpoints, kube_context};
 use super::{Comparison, sentinel};
 use crate::blueprint::Blueprint;
 use crate::knowledge::shell::shell_word;

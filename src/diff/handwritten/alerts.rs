@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::environment::IndexedEnvironment;
 use super::sides::ManifestObject;
-use crate::diff::lasting::NO_ALERT;
+use crate::diff::irreversible::NO_ALERT;
 use crate::diff::{Risk, RiskRating};
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::tree::ObjectTree;

@@ -12,7 +12,7 @@ use super::settings::{describe_lost_instances, describe_weaker_backup};
 use super::sides::{ManifestLine, UnrenderedChart};
 use super::value_paths::{changed_leaves, child_path, is_same_value, last_name, parent_path, path_prefixes, value_at};
 use super::versions::major_change;
-use crate::diff::lasting::{OTHER_STORE, points_at_other_store};
+use crate::diff::irreversible::{OTHER_STORE, points_at_other_store};
 use crate::diff::path::map_keys;
 use crate::diff::{Change, ChangeKind, RiskRating, Step};
 use crate::knowledge::engines::lists_word;

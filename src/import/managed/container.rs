@@ -9,7 +9,7 @@ use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::blueprint::units::{Bytes, Cpu};
 use crate::import::container::import_probes;
 use crate::import::objects::{array_or_empty, str_or_empty};
-use crate::import::rest::{JsonFields, insert_nonempty, remove_defaults, take_map};
+use crate::import::strip_defaults::{JsonFields, insert_nonempty, remove_defaults, take_map};
 use crate::kubernetes::requests::quantity;
 
 /// An amount of `cpu` or `memory` as the language writes it, rounded up. Zero means none.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use crate::blueprint::block::KeptPart;
-use crate::import::rest::{JsonFields, insert_nonempty, take_map};
+use crate::import::strip_defaults::{JsonFields, insert_nonempty, take_map};
 use crate::import::workload::{ImportedWorkload, KEPT_SCHEDULE};
 
 /// The reason why a workload stays adopted, or a Cluster in `stores`, as a clause.

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::draft::Draft;
 use super::objects::NamespaceObjects;
-use super::rest::{JsonFields, insert_nonempty, remove_defaults, take_map};
+use super::strip_defaults::{JsonFields, insert_nonempty, remove_defaults, take_map};
 use super::workload::ImportedWorkload;
 use crate::blueprint::block::KeptPart;
 use crate::blueprint::names::{ARGO_WAVE, IDENTITY_LABELS};

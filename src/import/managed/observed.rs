@@ -11,7 +11,7 @@ use crate::blueprint::raw::ObjectName;
 use crate::import::draft::ImportedStore;
 use crate::import::objects::NamespaceObjects;
 use crate::import::places::count_hosts_by_zone;
-use crate::import::rest::remove_nulls;
+use crate::import::strip_defaults::remove_nulls;
 use crate::kubernetes::cloudnative_instances::listed_hosts;
 use crate::kubernetes::tree::ObjectTree;
 

@@ -9,7 +9,7 @@ use crate::blueprint::raw::Shutdown;
 use crate::import::container::duration_text;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::places::assumes_zones;
-use crate::import::rest::{insert_nonempty, take_map};
+use crate::import::strip_defaults::{insert_nonempty, take_map};
 use crate::kubernetes::node_selection::NODE_LOSS_TAINTS;
 use crate::kubernetes::selector::selects_labels;
 

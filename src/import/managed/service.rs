@@ -7,7 +7,7 @@ use crate::blueprint::block::KeptPart;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
-use crate::import::rest::{insert_nonempty, remove_nulls, take_map};
+use crate::import::strip_defaults::{insert_nonempty, remove_nulls, take_map};
 use crate::kubernetes::selector::selects_labels;
 
 impl Conversion<'_> {

@@ -11,7 +11,7 @@ use super::variables::{KeyInSecret, ReadValue};
 use crate::blueprint::cloudnative::{OLDEST_SUPPORTED_VERSION, PORT, current_image};
 use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::names::SQL_ROLES;
-use crate::import::rest::{JsonFields, insert_nonempty};
+use crate::import::strip_defaults::{JsonFields, insert_nonempty};
 use crate::knowledge::hosts::is_reader_host;
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::tree::ObjectTree;

@@ -6,8 +6,8 @@ use super::variables::{ContainerInputs, KeyInSecret, ReadValue, read_containers}
 use crate::blueprint::declared_stores::RunBy;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::{NamespaceObjects, str_or_empty};
-use crate::import::rest::JsonFields;
 use crate::import::stores::charts::server::StoreServer;
+use crate::import::strip_defaults::JsonFields;
 use crate::knowledge::hosts::{connection_names, local_service};
 use crate::knowledge::image::image_program;
 use crate::knowledge::migration_sources::{image_version, major_version, migration_obstacle};

@@ -15,8 +15,8 @@ use serde_json::json;
 
 use super::draft::Draft;
 use super::objects::{NamespaceObjects, str_or_empty};
-use super::rest::{JsonFields, insert_nonempty};
 use super::stores::unseen::UnseenStores;
+use super::strip_defaults::{JsonFields, insert_nonempty};
 use crate::blueprint::ItemRef;
 use crate::knowledge::engines::KnownEngine;
 use crate::knowledge::hosts::is_reader_host;

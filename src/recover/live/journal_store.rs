@@ -8,8 +8,8 @@ use anyhow::{anyhow, ensure};
 use serde_json::{Value, json};
 
 use super::executor::CommandExecutor;
-use super::fold::fold_repeats;
 use super::host::Host;
+use super::journal_compaction::fold_repeats;
 use super::own_output::without_output;
 use crate::env::Os;
 use crate::procedure::call::CommandCall;

@@ -16,8 +16,8 @@ pub(crate) mod run;
 
 mod current;
 mod decision;
-mod fold;
 mod git;
+mod journal_compaction;
 mod judge;
 mod obstacle;
 mod own_output;

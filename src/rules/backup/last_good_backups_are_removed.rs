@@ -39,9 +39,9 @@
 
 use super::advice::{explain_ignored_failure, fail_fast_advice};
 use crate::rules::prelude::*;
+use crate::scan::build_membership::split_path;
 use crate::scan::containers::{WorkloadPod, volume_at};
 use crate::scan::dumps::{DumpCommand, Removal, find_dumps, find_removals, is_local, is_upload, is_verified};
-use crate::scan::places::split_path;
 use crate::scan::scripts::Script;
 use crate::scan::shell::ScriptCommand;
 

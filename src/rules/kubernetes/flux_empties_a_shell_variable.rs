@@ -39,8 +39,8 @@ use crate::document::{Node, Span};
 use crate::kubernetes::deployers::{SUBSTITUTION_SWITCH, is_exempt_from_substitution};
 use crate::kubernetes::tree::ObjectTree;
 use crate::rules::prelude::*;
+use crate::scan::build_membership::build_directory;
 use crate::scan::kustomize::{Kustomize, is_path_pattern};
-use crate::scan::places::build_directory;
 
 pub(crate) static RULE: Rule = Rule {
     id: "K8134",

@@ -38,7 +38,7 @@ use super::objects::{Object, all_objects, list_at, node_at, objects_of_kind, str
 use super::workloads::{ManifestWorkload, object_label, workloads};
 use crate::document::Node;
 use crate::rules::prelude::*;
-use crate::scan::places::split_path;
+use crate::scan::build_membership::split_path;
 
 pub(crate) static RULE: Rule = Rule {
     id: "K8002",

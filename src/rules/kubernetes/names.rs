@@ -5,7 +5,7 @@ use crate::document::Node;
 use crate::kubernetes::tree::ObjectTree;
 use crate::kubernetes::versions::SERVED;
 use crate::rules::view::View;
-use crate::scan::places::build_directory;
+use crate::scan::build_membership::build_directory;
 
 /// The endings of API groups that are known to be CRDs. Other files with a `kind` may never reach an API server.
 const CUSTOM_GROUPS: [&str; 10] = [

@@ -14,7 +14,7 @@ use crate::diagnostics::nearest;
 use crate::knowledge::typos::is_mistyped;
 use crate::rules::prelude::*;
 use crate::scan::kustomize::Kustomize;
-use crate::scan::makers::Makers;
+use crate::scan::pod_creators::Makers;
 use crate::scan::stores::model::StorePods;
 
 /// The number of candidates taken from each index. It keeps the cost of a finding constant.

@@ -11,7 +11,7 @@ use crate::diagnostics::Place;
 use crate::document::Node;
 use crate::rules::resilience::mesh;
 use crate::rules::view::View;
-use crate::scan::places::Places;
+use crate::scan::build_membership::Places;
 
 pub(super) struct RouteToService<'a> {
     pub object: Object<'a>,

@@ -25,7 +25,7 @@
 //! F-PT-17, X-PR-1, R-AL-05.
 
 use crate::assess::constants::PAGE_DELIVERY;
-use crate::assess::people::Alarm;
+use crate::assess::detection::Alarm;
 use crate::blueprint::raw::{Monitoring, Scenario, Severity};
 use crate::blueprint::units::Duration;
 use crate::document::Path;

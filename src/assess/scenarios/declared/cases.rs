@@ -3,13 +3,13 @@
 use super::effects::{copy_search, loss_effect, store_effect};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::people::time_to_respond;
+use crate::assess::detection::time_to_respond;
 use crate::assess::requirement::RecoveryResource::ControlPlane;
 use crate::assess::requirement::Requirement;
 use crate::assess::scenarios::backup::{intact_data, unrestorable};
 use crate::assess::scenarios::case::{Effect, FaultCase};
 use crate::assess::scenarios::decision::time_to_decide;
-use crate::assess::scenarios::hit::Hit;
+use crate::assess::scenarios::lost_replicas::Hit;
 use crate::assess::scenarios::restores::{emptying_time, restore_effect};
 use crate::assess::scenarios::system::{RegionRecovery, StepWork, StorePart, System, map_effects};
 use crate::assess::survival::LostRegions;

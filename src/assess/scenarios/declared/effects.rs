@@ -9,7 +9,7 @@ use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::scenarios::backup::{intact_data, unrestorable};
 use crate::assess::scenarios::case::Effect;
 use crate::assess::scenarios::decision::restore_or_repair;
-use crate::assess::scenarios::hit::Hit;
+use crate::assess::scenarios::lost_replicas::Hit;
 use crate::assess::scenarios::reattachment::pod_deletion;
 use crate::assess::scenarios::redis_persistence::unsaved_writes;
 use crate::assess::scenarios::rescheduling::replication_requirement;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use crate::assess::counts::describe_share;
 use crate::assess::requirement::RecoveryResource::Placement;
 use crate::assess::requirement::Requirement;
-use crate::assess::scenarios::hit::{CopyPlacement, Hit};
+use crate::assess::scenarios::lost_replicas::{CopyPlacement, Hit};
 use crate::assess::scenarios::rescheduling::{max_pods_in_domains, remaining_pods};
 use crate::assess::scenarios::system::StorePart;
 use crate::assess::survival::neighbours::LostPlaces;

@@ -4,7 +4,7 @@ use super::members::{GroupLoss, StoreHit, helper_losses};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::RecoveryResource::Standby;
-use crate::assess::scenarios::hit::Hit;
+use crate::assess::scenarios::lost_replicas::Hit;
 use crate::assess::scenarios::system::StorePart;
 use crate::assess::scenarios::{cloudnative, commits, managed, redis, service};
 use crate::assess::survival::declared::{DECLARED, stated_or};

@@ -6,13 +6,13 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use crate::build::listing::{find_kustomization, is_kustomization};
-use crate::build::repository::directory_of;
-use crate::build::survey::{EntryOrigin, SurveyedEntry};
-use crate::build::unapplied::UnappliedReason;
-use crate::build::{BuildOutput, BuildRepository};
 use crate::env::paths;
 use crate::kubernetes::id::ObjectId;
+use crate::manifest_build::listing::{find_kustomization, is_kustomization};
+use crate::manifest_build::repository::directory_of;
+use crate::manifest_build::survey::{EntryOrigin, SurveyedEntry};
+use crate::manifest_build::unapplied::UnappliedReason;
+use crate::manifest_build::{BuildOutput, BuildRepository};
 use crate::state::running::{FileUse, FileUses};
 
 /// All paths are absolute and without links.

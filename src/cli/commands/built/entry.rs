@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::build::{BuildRepository, FormerFiles};
 use crate::cli::{Failure, paths};
+use crate::manifest_build::{BuildRepository, FormerFiles};
 use crate::scan::coverage::KUSTOMIZATION_NAMES;
 use crate::state::running::RunningSources;
 use crate::state::running::unread::UnreadPart;

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::build::unapplied::UnappliedReason;
-use crate::build::{BuildGap, ExpandedEntry};
 use crate::cli::output::Console;
 use crate::diagnostics::gap::GapReason;
 use crate::diff::Masks;
 use crate::document::{Source, Span, plain};
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::unapplied::UnappliedReason;
+use crate::manifest_build::{BuildGap, ExpandedEntry};
 use crate::report::{Places, one_line};
 use crate::state::running::RunningSources;
 use crate::state::running::built::{AssumedInput, BuildNotes, UnbuiltPart};

@@ -18,16 +18,16 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::source_error::to_failure;
-use crate::build::{
-    self, BuildEngine, BuildEntry, BuildOutput, BuildOwner, BuildRepository, BuildRunner, ChartDirectory,
-    ClusterChoice, DeployedName, FormerFiles,
-};
 use crate::cli::Failure;
 use crate::cli::args::build::BuildArgs;
 use crate::cli::build_progress::ProgressLine;
 use crate::cli::output::Console;
 use crate::document::Source;
 use crate::kubernetes::deployers::DeployerType;
+use crate::manifest_build::{
+    self, BuildEngine, BuildEntry, BuildOutput, BuildOwner, BuildRepository, BuildRunner, ChartDirectory,
+    ClusterChoice, DeployedName, FormerFiles,
+};
 use crate::state::running::RunningSources;
 use crate::state::running::built::BuiltText;
 use crate::state::running::unread::UnreadPart;
@@ -73,7 +73,7 @@ pub(super) fn read_sources(
     let mut runner = BuildRunner::new(args.build_timeout);
     runner.engine = BuildEngine::ProgramsOrBuiltIn(BTreeMap::new());
     let mut progress = ProgressLine::new(console);
-    let expanded = build::expand_entry(&mut repository, &runner, &entry, &mut |step| {
+    let expanded = manifest_build::expand_entry(&mut repository, &runner, &entry, &mut |step| {
         progress.show(step.finished, step.known)
     });
     drop(progress);

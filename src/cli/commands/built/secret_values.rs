@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use aho_corasick::AhoCorasick;
 use serde_json::Value;
 
-use crate::build::secrets::MIN_SECRET_BYTES;
 use crate::cli::Failure;
 use crate::document::{Node, NodeKind, plain};
 use crate::knowledge::placeholders::{has_placeholder, placeholder};
 use crate::knowledge::secrets::search_for_values;
 use crate::kubernetes::kinds::pod_field;
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::secrets::MIN_SECRET_BYTES;
 use crate::state::running::SourceObject;
 
 /// The names and images of an object, which reports cannot do without.

@@ -4,13 +4,13 @@ use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 
 use super::choice::{ChosenEntries, has_rivals};
-use crate::build::listing::is_kustomization;
-use crate::build::repository::{directory_of, display_name};
-use crate::build::survey::SurveyedEntry;
-use crate::build::unapplied::UnappliedReason;
-use crate::build::{BuildEntry, BuildRepository, BuildRunner, expand_entry};
 use crate::diagnostics::gap::GapReason;
 use crate::env::paths::normalize;
+use crate::manifest_build::listing::is_kustomization;
+use crate::manifest_build::repository::{directory_of, display_name};
+use crate::manifest_build::survey::SurveyedEntry;
+use crate::manifest_build::unapplied::UnappliedReason;
+use crate::manifest_build::{BuildEntry, BuildRepository, BuildRunner, expand_entry};
 
 const MAX_NAMED_ENTRIES: usize = 3;
 /// Each trial reads a whole cluster again.

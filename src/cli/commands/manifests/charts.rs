@@ -6,7 +6,6 @@ use std::rc::Rc;
 
 use serde_json::{Value, json};
 
-use crate::build::expand_build_variables;
 use crate::diff::Step;
 use crate::diff::handwritten::locate::find_span;
 use crate::diff::handwritten::sides::{
@@ -18,6 +17,7 @@ use crate::env::paths::normalize;
 use crate::import::releases::UnrenderedRelease;
 use crate::kubernetes::deployers::{DeployerType, is_k3s_chart};
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::expand_build_variables;
 
 const DEFAULT_VALUES: &str = "values.yaml";
 /// Helm refuses a parameter with more keys.

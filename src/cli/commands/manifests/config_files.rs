@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use super::entries::DeployedSide;
 use super::files::{ChangedFiles, file_name};
-use crate::build::listing::{is_chart_part, is_yaml_or_json};
 use crate::diff::handwritten::sides::ConfigFile;
+use crate::manifest_build::listing::{is_chart_part, is_yaml_or_json};
 use crate::scan::is_template_name;
 
 /// Returns those of the `unread` files that hagen can compare.

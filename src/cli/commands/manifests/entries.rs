@@ -7,15 +7,15 @@ use std::sync::Arc;
 
 use super::files::ChangedFiles;
 use super::request::SidesBuild;
-use crate::build::listing::is_chart;
-use crate::build::plain_templates::{chart_of, read_plain_template};
-use crate::build::repository::display_name;
-use crate::build::survey::{RepositorySurvey, RepositorySurveyor, SurveyedEntry};
-use crate::build::{BuildEntry, BuildOutput, BuildProgress, BuildRepository, BuildRunner, ChartDirectory};
 use crate::cli::Failure;
 use crate::cli::build::{CheckedRelease, require_manifests};
 use crate::cli::commands::since::real_path;
 use crate::env::paths;
+use crate::manifest_build::listing::is_chart;
+use crate::manifest_build::plain_templates::{chart_of, read_plain_template};
+use crate::manifest_build::repository::display_name;
+use crate::manifest_build::survey::{RepositorySurvey, RepositorySurveyor, SurveyedEntry};
+use crate::manifest_build::{BuildEntry, BuildOutput, BuildProgress, BuildRepository, BuildRunner, ChartDirectory};
 
 /// The place from which a set of objects is deployed.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]

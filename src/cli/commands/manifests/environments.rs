@@ -15,11 +15,11 @@ use serde_json::Value;
 use super::entries::ManifestRoot;
 use super::files::ChangedFiles;
 use super::objects::PlacedManifest;
-use crate::build::listing::is_kustomization;
-use crate::build::repository::directory_of;
 use crate::diff::handwritten::sides::{ManifestEnvironment, ManifestObject};
 use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::listing::is_kustomization;
+use crate::manifest_build::repository::directory_of;
 
 const OLD: usize = 0;
 const NEW: usize = 1;

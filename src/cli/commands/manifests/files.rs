@@ -6,13 +6,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::request::SidesRequest;
-use crate::build::repository::display_name;
-use crate::build::{BuildName, BuildRepository, FormerFiles};
 use crate::cli::commands::collect::portable_name;
 use crate::cli::commands::since::real_path;
 use crate::cli::{Failure, config_name};
 use crate::diff::handwritten::sides::ManifestLine;
 use crate::document::Span;
+use crate::manifest_build::repository::display_name;
+use crate::manifest_build::{BuildName, BuildRepository, FormerFiles};
 use crate::scan::coverage::KUSTOMIZATION_NAMES;
 
 /// The paths of `--files`, each with the user's spelling.

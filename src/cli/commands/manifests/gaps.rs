@@ -11,10 +11,10 @@ use super::objects::PlacedManifest;
 use super::removals::RemovalDoubts;
 use super::unevaluated::{GapWording, UnevaluatedPart, UnevaluatedParts, UnevaluatedReason};
 use super::unread_files::{describe_file, digest_content};
-use crate::build::listing::is_chart_part;
-use crate::build::survey::EntryOrigin;
-use crate::build::unapplied::{UnappliedReason, digest_of};
 use crate::diff::handwritten::sides::{ConfigFile, UncomparedFile};
+use crate::manifest_build::listing::is_chart_part;
+use crate::manifest_build::survey::EntryOrigin;
+use crate::manifest_build::unapplied::{UnappliedReason, digest_of};
 
 pub(super) struct ChangeGaps<'a> {
     files: &'a ChangedFiles<'a>,

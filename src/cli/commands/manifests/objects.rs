@@ -9,12 +9,6 @@ use serde_json::Value;
 use super::charts::{ChartReader, list_package_names};
 use super::entries::{DeployedSide, ManifestRoot};
 use super::files::{ChangedFiles, file_name};
-use crate::build::deployer::find_target_namespace;
-use crate::build::listing::{has_extension, is_chart_part};
-use crate::build::repository::directory_of;
-use crate::build::survey::{EntryOrigin, SurveyedEntry};
-use crate::build::unapplied::UnappliedReason;
-use crate::build::{BuildOutput, BuildOwner, DeployedName, is_deployer};
 use crate::diagnostics::gap::GapReason;
 use crate::diff::Step;
 use crate::diff::handwritten::locate::find_span;
@@ -23,6 +17,12 @@ use crate::document::{Node, Source, Span, plain};
 use crate::env::paths;
 use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::deployer::find_target_namespace;
+use crate::manifest_build::listing::{has_extension, is_chart_part};
+use crate::manifest_build::repository::directory_of;
+use crate::manifest_build::survey::{EntryOrigin, SurveyedEntry};
+use crate::manifest_build::unapplied::UnappliedReason;
+use crate::manifest_build::{BuildOutput, BuildOwner, DeployedName, is_deployer};
 
 /// An object with the place that decides its environment.
 #[derive(Clone)]

@@ -7,9 +7,9 @@ use super::entries::{DeployedSide, ManifestRoot};
 use super::files::{ChangedFiles, file_name, stem};
 use super::objects::PlacedManifest;
 use super::unevaluated::UnevaluatedParts;
-use crate::build::listing::{is_chart_part, is_kustomization, is_yaml_or_json};
-use crate::build::survey::EntryOrigin;
 use crate::kubernetes::id::ObjectId;
+use crate::manifest_build::listing::{is_chart_part, is_kustomization, is_yaml_or_json};
+use crate::manifest_build::survey::EntryOrigin;
 use crate::scan::is_template_name;
 
 pub(super) struct RemovalDoubts<'a> {

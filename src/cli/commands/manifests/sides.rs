@@ -16,13 +16,13 @@ use super::gaps::ChangeGaps;
 use super::objects::{ManifestConverter, PlacedManifest, SideObjects, list_local_charts};
 use super::request::{SidesBuild, SidesRequest};
 use super::unevaluated::UnevaluatedParts;
-use crate::build::secrets::SecretMask;
-use crate::build::{BuildEngine, BuildProgress, BuildRunner};
 use crate::cli::Failure;
 use crate::cli::build_progress::ProgressLine;
 use crate::cli::output::Console;
 use crate::diff::handwritten::sides::ManifestSides;
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::secrets::SecretMask;
+use crate::manifest_build::{BuildEngine, BuildProgress, BuildRunner};
 
 pub(super) fn read_sides(
     request: &SidesRequest<'_>,

@@ -6,15 +6,15 @@ use std::path::{Path, PathBuf};
 use super::entries::DeployedSide;
 use super::files::ChangedFiles;
 use super::objects::{EntryObjects, PlacedManifest, SideObjects};
-use crate::build::deployer::find_target_cluster;
-use crate::build::survey::{EntryOrigin, SurveyedEntry};
-use crate::build::unapplied::{UnappliedReason, digest_of, digest_of_tree};
-use crate::build::{BuildGap, BuildOutput};
 use crate::diagnostics::gap::GapReason;
 use crate::document::Node;
 use crate::kubernetes::deployers::DeployerType;
 use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::deployer::find_target_cluster;
+use crate::manifest_build::survey::{EntryOrigin, SurveyedEntry};
+use crate::manifest_build::unapplied::{UnappliedReason, digest_of, digest_of_tree};
+use crate::manifest_build::{BuildGap, BuildOutput};
 
 /// Why a file was not compared, and how to get it compared.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]

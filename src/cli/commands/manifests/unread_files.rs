@@ -5,9 +5,9 @@ use std::path::Path;
 use super::entries::DeployedSide;
 use super::files::{ChangedFiles, file_name, stem};
 use super::unevaluated::GapWording;
-use crate::build::listing::{has_extension, is_chart, is_chart_part, is_kustomization, is_yaml_or_json};
-use crate::build::unapplied::{digest_of, digest_of_tree};
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::listing::{has_extension, is_chart, is_chart_part, is_kustomization, is_yaml_or_json};
+use crate::manifest_build::unapplied::{digest_of, digest_of_tree};
 
 const PROSE: [&str; 12] = [
     "adoc",

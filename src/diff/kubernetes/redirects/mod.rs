@@ -17,7 +17,7 @@ use super::subject::{RiskSubject, is_from_hagen};
 use crate::blueprint::Blueprint;
 use crate::blueprint::migration::migrate_command;
 use crate::blueprint::names::{ADOPTED, NAME};
-use crate::diff::lasting::{is_routine, variable_name};
+use crate::diff::irreversible::{is_routine, variable_name};
 use crate::diff::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
 use crate::knowledge::setting::SettingName;
 use crate::kubernetes::kinds::pod_field;

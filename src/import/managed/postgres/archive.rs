@@ -12,7 +12,7 @@ use crate::blueprint::units::Duration;
 use crate::import::draft::ImportedStore;
 use crate::import::managed::conversion::Misfit;
 use crate::import::objects::NamespaceObjects;
-use crate::import::rest::{JsonFields, insert_nonempty, take_if, take_map};
+use crate::import::strip_defaults::{JsonFields, insert_nonempty, take_if, take_map};
 use crate::knowledge::quantities::postgres_time;
 use crate::kubernetes::tree::ObjectTree;
 

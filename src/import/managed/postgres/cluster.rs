@@ -13,7 +13,7 @@ use crate::import::managed::conversion::Misfit;
 use crate::import::managed::observed::observed_fields;
 use crate::import::naming::is_name;
 use crate::import::objects::{NamespaceObjects, str_or_empty};
-use crate::import::rest::{JsonFields, insert_nonempty, take_if, take_map};
+use crate::import::strip_defaults::{JsonFields, insert_nonempty, take_if, take_map};
 use crate::knowledge::image::ImageName;
 use crate::kubernetes::requests::quantity;
 use crate::kubernetes::tree::ObjectTree;

@@ -6,7 +6,7 @@ use crate::blueprint::cloudnative::ARCHIVE_CREDENTIALS;
 use crate::document::url::UrlParts;
 use crate::import::managed::conversion::Misfit;
 use crate::import::objects::str_or_empty;
-use crate::import::rest::{JsonFields, insert_nonempty, take_if};
+use crate::import::strip_defaults::{JsonFields, insert_nonempty, take_if};
 
 const AZURE_DOMAIN: &str = "blob.core.windows.net";
 

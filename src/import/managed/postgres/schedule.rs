@@ -9,7 +9,7 @@ use crate::blueprint::cron::schedule_gap;
 use crate::blueprint::raw::Cron;
 use crate::import::managed::conversion::Misfit;
 use crate::import::objects::NamespaceObjects;
-use crate::import::rest::{insert_nonempty, remove_defaults, take_map};
+use crate::import::strip_defaults::{insert_nonempty, remove_defaults, take_map};
 use crate::kubernetes::tree::ObjectTree;
 
 const DAILY: &str = "0 2 * * *";

@@ -1,7 +1,7 @@
 //! The parts of a Cluster on their way from `stores` to `postgres`.
 
 use crate::import::objects::NamespaceObjects;
-use crate::import::rest::JsonFields;
+use crate::import::strip_defaults::JsonFields;
 
 #[derive(Default)]
 pub(in crate::import) struct ClusterTakeover {

@@ -6,7 +6,7 @@ use crate::blueprint::names::{ARGO_WAVE, IDENTITY_LABELS, INSTANCE};
 use crate::import::credentials::remove_remaining;
 use crate::import::managed::conversion::Misfit;
 use crate::import::objects::NamespaceObjects;
-use crate::import::rest::{JsonFields, insert_nonempty, remove_nulls, take_map, user_metadata};
+use crate::import::strip_defaults::{JsonFields, insert_nonempty, remove_nulls, take_map, user_metadata};
 use crate::kubernetes::cloudnative_defaults::{DEFAULT_QUERIES, spec_defaults};
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::objects::{objects_of_kind, text_at};

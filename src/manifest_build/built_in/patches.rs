@@ -3,9 +3,9 @@
 use regex_lite::Regex;
 
 use super::included::IncludedObject;
-use crate::build::nodes::{api_group, empty_map, field_mut, given_text, set_text, size_in_bytes, take_field};
 use crate::document::{Node, NodeKind, plain};
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::nodes::{api_group, empty_map, field_mut, given_text, set_text, size_in_bytes, take_field};
 
 /// Repeated copies could double an object with each operation.
 const MAX_COPIED_BYTES: usize = 16 << 10;

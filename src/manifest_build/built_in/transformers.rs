@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::included::IncludedObject;
-use crate::build::nodes::{api_group, field_mut, given_text, is_true, items_mut, text_node};
 use crate::document::{Node, NodeKind};
 use crate::knowledge::image::ImageName;
 use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::kinds::{is_cluster_scoped, template_path};
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::nodes::{api_group, field_mut, given_text, is_true, items_mut, text_node};
 
 /// A field that follows the object which it names.
 struct NameReference {

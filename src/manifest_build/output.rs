@@ -10,7 +10,7 @@ use super::record::{BuildGap, BuildName, BuildOwner, BuildRecord};
 use super::references::hide_encrypted_values;
 use super::unapplied::OverlayNotes;
 use crate::document::{Node, Source, Span};
-use crate::scan::places::BUILD_OUTPUT;
+use crate::scan::build_membership::BUILD_OUTPUT;
 use crate::scan::{FileSet, Kind, map_spans};
 
 /// Objects whose spans point into the text that a program printed, or else directly into the sources.

@@ -4,9 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::included::IncludedObject;
-use crate::build::nodes::{empty_map, field_mut, given_text, set_text, text_node};
 use crate::document::{Node, Span};
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::nodes::{empty_map, field_mut, given_text, set_text, text_node};
 
 #[derive(Clone, Copy)]
 pub(super) struct GeneratorKind {

@@ -8,23 +8,23 @@ use super::generators::GENERATOR_KINDS;
 use super::included::IncludedObject;
 use super::patches::{PatchSelector, apply_patch, deletes, describe_target};
 use super::transformers::{set_images, set_metadata, set_replicas};
-use crate::build::field::whole_file;
-use crate::build::kustomization::apply_edit;
-use crate::build::kustomize::list_known_fields;
-use crate::build::listing::{find_kustomization, is_kustomization};
-use crate::build::manifest::ManifestFile;
-use crate::build::nodes::{given_text, is_true, scalars, text_node};
-use crate::build::record::{BuildGap, BuildRecord, GapResult};
-use crate::build::repository::{BuildRepository, directory_of, display_name, start_of};
-use crate::build::unapplied::{
-    AppliedKustomization, OverlayFault, UnappliedPart, UnappliedReason, digest_of, digest_of_tree,
-};
 use crate::diagnostics::gap::GapReason;
 use crate::document::{Node, Span};
 use crate::env::paths::normalize;
 use crate::knowledge::placeholders::placeholder;
 use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::ObjectTree;
+use crate::manifest_build::field::whole_file;
+use crate::manifest_build::kustomization::apply_edit;
+use crate::manifest_build::kustomize::list_known_fields;
+use crate::manifest_build::listing::{find_kustomization, is_kustomization};
+use crate::manifest_build::manifest::ManifestFile;
+use crate::manifest_build::nodes::{given_text, is_true, scalars, text_node};
+use crate::manifest_build::record::{BuildGap, BuildRecord, GapResult};
+use crate::manifest_build::repository::{BuildRepository, directory_of, display_name, start_of};
+use crate::manifest_build::unapplied::{
+    AppliedKustomization, OverlayFault, UnappliedPart, UnappliedReason, digest_of, digest_of_tree,
+};
 use crate::scan::parse_inline_yaml;
 
 /// The fields that change objects, and that only Kustomize applies.
