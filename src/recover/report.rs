@@ -235,48 +235,95 @@ fn active_periods(step: &RecoveryStep, journal: &RecoveryJournal) -> Vec<(u64, u
     all
 }
 
+/// The time from the start of an outage to one of its milestones, in milliseconds since 1970.
+#[derive(Clone, Copy)]
+struct MeasuredPeriod {
+    from: u64,
+    to: u64,
+}
+
+impl MeasuredPeriod {
+    fn length(self) -> u64 {
+        self.to.saturating_sub(self.from)
+    }
+
+    /// How long the steps were active within this period. In a period from 10 s to 60 s, a step that was active from
+    /// 50 s to 80 s counts with 10 s.
+    fn active_time<'a>(self, steps: impl Iterator<Item = &'a RecoveryStep>, journal: &RecoveryJournal) -> u64 {
+        steps
+            .flat_map(|step| active_periods(step, journal))
+            .map(|(began, ended)| ended.min(self.to).saturating_sub(began.max(self.from)))
+            .sum()
+    }
+}
+
+/// Whether the step opens a database to its clients, and somebody has overruled its check.
+fn is_overruled_opening(step: &RecoveryStep, journal: &RecoveryJournal) -> bool {
+    let opens_database = matches!(
+        step.id.kind(),
+        Some(StepKind::RestoreOpen | StepKind::MigrateOpen | StepKind::RollbackOpen)
+    );
+    opens_database && journal.has_event(&step.id, JournalEvent::Approved)
+}
+
+/// The time at which the last step of a milestone completed, or `None` if the run has not reached the milestone.
+fn milestone_reached_at(marked_steps: &[&RecoveryStep], journal: &RecoveryJournal) -> Option<u64> {
+    // A run goes on past a service that is down if somebody overrules its check. That is not the end of the outage.
+    if marked_steps.iter().any(|step| is_overruled_opening(step, journal)) {
+        return None;
+    }
+
+    let last_step = marked_steps.last()?;
+    journal.completion_entry(&last_step.id).map(|entry| entry.at)
+}
+
+/// Measures the time from the start of the outage to the last step that has one of the `marks`. `target` is the
+/// objective for that time, in seconds.
 fn milestone_times(
     procedure: &Procedure,
     journal: &RecoveryJournal,
     marks: &[Mark],
     target: Option<u64>,
 ) -> MilestoneTimes {
-    let steps = || procedure.steps_of(journal.is_drill());
-    let marked = || steps().filter(|step| step.mark.is_some_and(|mark| marks.contains(&mark)));
-    // A run goes on past a service that is down if somebody overrules its check. That is not the end of the outage.
-    let is_overruled = |step: &RecoveryStep| {
-        matches!(
-            step.id.kind(),
-            Some(StepKind::RestoreOpen | StepKind::MigrateOpen | StepKind::RollbackOpen)
-        ) && journal.has_event(&step.id, JournalEvent::Approved)
-    };
-    let last = marked().next_back().filter(|_| !marked().any(is_overruled));
-    let end = last
-        .and_then(|step| journal.completion_entry(&step.id))
-        .map(|entry| entry.at);
-    let range = outage_began(procedure, journal).map(|(at, _)| at).zip(end);
-    let within = |picks: &dyn Fn(&&RecoveryStep) -> bool| {
-        let (from, to) = range?;
-        let all = steps().filter(picks).flat_map(|step| active_periods(step, journal));
-        Some(
-            all.map(|(began, ended)| ended.min(to).saturating_sub(began.max(from)))
-                .sum::<u64>(),
-        )
-    };
-    let achieved = range.map(|(from, to)| to.saturating_sub(from));
+    let is_drill = journal.is_drill();
+    let marked_steps: Vec<&RecoveryStep> = procedure
+        .steps_of(is_drill)
+        .filter(|step| step.mark.is_some_and(|mark| marks.contains(&mark)))
+        .collect();
+    let outage_start = outage_began(procedure, journal);
+    let period = outage_start
+        .zip(milestone_reached_at(&marked_steps, journal))
+        .map(|((from, _), to)| MeasuredPeriod { from, to });
+
+    // The measured time is only a lower bound in three cases. A drill of a lost region has no detection time and no
+    // decision time. An approval replaces the evidence that a step worked. And if the journal has no last sign of life,
+    // the outage began at an unknown time before the run.
+    let omits_detection = is_drill && procedure.intent.lost.is_some();
+    let rests_on_approval = marked_steps
+        .iter()
+        .any(|step| journal.has_event(&step.id, JournalEvent::Approved));
+    let began_before_run = outage_start.is_some_and(|(_, start)| start == OutageStart::RunStarted);
+
+    // People also take time between the steps and before the run, so the sum of the manual steps would be too low.
+    let automated_steps = procedure.steps_of(is_drill).filter(|step| !step.is_manual());
+    let automated_time = period.map(|period| period.active_time(automated_steps, journal));
+    let achieved = period.map(MeasuredPeriod::length);
+    let people = achieved
+        .zip(automated_time)
+        .map(|(total, automated)| total.saturating_sub(automated));
+
+    let witness_steps = procedure
+        .steps_of(is_drill)
+        .filter(|step| step.mark == Some(Mark::Witnesses));
+    let expected_seconds = procedure.expected_time(marks, is_drill).and_then(|sum| sum.seconds);
+
     MilestoneTimes {
         target: target.map(|seconds| seconds * 1000),
-        expected: procedure
-            .expected_time(marks, journal.is_drill())
-            .and_then(|sum| Some(sum.seconds? * 1000)),
+        expected: expected_seconds.map(|seconds| seconds * 1000),
         achieved,
-        at_least: journal.is_drill() && procedure.intent.lost.is_some()
-            || marked().any(|step| journal.has_event(&step.id, JournalEvent::Approved))
-            || outage_began(procedure, journal).is_some_and(|(_, start)| start == OutageStart::RunStarted),
-        people: achieved
-            .zip(within(&|step| !step.is_manual()))
-            .map(|(all, machine)| all.saturating_sub(machine)),
-        witnesses: within(&|step| step.mark == Some(Mark::Witnesses)),
+        at_least: omits_detection || rests_on_approval || began_before_run,
+        people,
+        witnesses: period.map(|period| period.active_time(witness_steps, journal)),
     }
 }
 
