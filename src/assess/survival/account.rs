@@ -99,18 +99,41 @@ impl LostAccount<'_> {
         is_own && provider == self.provider
     }
 
-    /// Whether the copies in a destination survive. `full_gap` is the longest time between two complete copies, and
+    /// Whether the backups in a destination survive. `full_gap` is the longest time between two full backups, and
     /// `None` if each object is written only once.
     pub(crate) fn destination_requirement(self, name: &str, full_gap: Option<Duration>) -> Option<Requirement> {
         let destination = self.blueprint.spec.backup.get(name)?;
+        let location = self.location_requirement(name, destination);
+        let Some(lock) = self.lock_requirement(name, destination, full_gap) else {
+            return Some(location);
+        };
+
+        // Either protection is enough, so the better one counts. If they are equal, the lock counts, because the reason
+        // of a lost location says that the destination has no lock.
+        let is_location_better = location.status < lock.status;
+        Some(if is_location_better { location } else { lock })
+    }
+
+    /// Whether a destination lies outside the account. `None` if the blueprint does not show it.
+    fn is_destination_outside(self, name: &str, destination: &Destination) -> Option<bool> {
+        // `otherAccount` comes first, because the provider alone cannot reveal a second account at the same provider.
+        let declared = self.blueprint.extensions().destination(name).other_account;
+        let by_provider = self.is_outside(AccountProvider::of_destination(destination));
+        // A directory has no provider, and is taken to be on the account's own machines.
+        let by_kind = (destination.kind == DestinationKind::Directory).then_some(false);
+
+        declared.or(by_provider).or(by_kind)
+    }
+
+    /// Whether the location of a destination protects its backups, regardless of any lock.
+    fn location_requirement(self, name: &str, destination: &Destination) -> Requirement {
         let owner = path!["backup", name];
         let at = owner.key("otherAccount");
-        let is_outside = (self.blueprint.extensions().destination(name).other_account)
-            .or(self.is_outside(AccountProvider::of_destination(destination)))
-            .or((destination.kind == DestinationKind::Directory).then_some(false));
         let elsewhere = "send backups to a destination in another account, and set `otherAccount: true` in it";
-        let place = match (is_outside, self.fault) {
+
+        match (self.is_destination_outside(name, destination), self.fault) {
             (Some(true), AccountFault::Deleted) => Backup.met(&at, format!("{owner} is outside the account")),
+            // The intruder also gets the credential with which the system writes to the other account.
             (Some(true), AccountFault::Encrypted) => Backup.assumed(
                 &at,
                 format!("the credential that writes to {owner} cannot destroy its previous versions"),
@@ -130,17 +153,27 @@ impl LostAccount<'_> {
                 format!("{owner} may belong to the lost account"),
                 format!("set `otherAccount: true` or `false` in `{owner}`"),
             ),
-        };
-        let period = destination.immutable.filter(|_| self.fault == AccountFault::Encrypted);
-        let lock = period.and_then(|period| {
-            [
-                self.lock_mode(name, destination),
-                self.lock_period(name, period, full_gap),
-            ]
-            .into_iter()
-            .max_by_key(|need| need.status)
-        });
-        lock.into_iter().chain([place]).min_by_key(|need| need.status)
+        }
+    }
+
+    /// Whether the lock of a destination protects its backups. `None` if it has no lock, or if no lock can help.
+    fn lock_requirement(
+        self,
+        name: &str,
+        destination: &Destination,
+        full_gap: Option<Duration>,
+    ) -> Option<Requirement> {
+        // A lock stops an intruder, but the provider deletes locked objects together with their account.
+        if self.fault == AccountFault::Deleted {
+            return None;
+        }
+
+        let mode = self.lock_mode(name, destination);
+        let period = self.lock_period(name, destination.immutable?, full_gap);
+
+        // The lock must be permanent and must also last long enough, so the worse of the two results counts.
+        let is_mode_worse = mode.status > period.status;
+        Some(if is_mode_worse { mode } else { period })
     }
 
     fn lock_mode(self, name: &str, destination: &Destination) -> Requirement {
