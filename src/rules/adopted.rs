@@ -104,6 +104,51 @@ fn locate(manifests: &FileSet, span: Span, service: &str, field: &str) -> Path {
     }
 }
 
+/// A finding of a rule's check of manifests, moved to the blueprint.
+struct AdoptedFinding<'a> {
+    service: &'a str,
+    finding: Diagnostic,
+}
+
+/// Moves a finding from a generated manifest, which the user never sees, to the `field` of its service.
+fn move_to_blueprint<'a>(
+    rule: &Rule,
+    manifests: &'a FileSet,
+    field: &str,
+    mut finding: Diagnostic,
+) -> Option<AdoptedFinding<'a>> {
+    let Place::Span(span) = finding.primary.place else {
+        return None;
+    };
+    let service = manifests.sources[span.file as usize].name.trim_end_matches(".json");
+    let path = locate(manifests, span, service, field);
+
+    // A sidecar keeps the field names of Kubernetes in a blueprint, so the fix for a manifest is right for it.
+    let is_sidecar = matches!(path.steps().last(), Some(Step::Index(_)));
+    if !is_sidecar && let Some((_, fix)) = FIXES.iter().find(|(id, _)| *id == rule.id) {
+        finding.fix = Some((*fix).to_owned());
+    }
+
+    finding.primary.place = Place::Value(path);
+    // The related places are spans of the generated manifest, and would point at unrelated text of the blueprint.
+    finding.related.clear();
+    Some(AdoptedFinding { service, finding })
+}
+
+/// The last finding about each adopted workload, by the name of its service.
+fn findings_by_service<'a>(
+    blueprint: &'a Blueprint,
+    findings: &[Diagnostic],
+) -> BTreeMap<&'a str, (&'a Service, Diagnostic)> {
+    let mut by_service = BTreeMap::new();
+    for finding in findings {
+        if let Some(service) = adopted_service(blueprint, finding) {
+            by_service.insert(service.name.as_str(), (service, finding.clone()));
+        }
+    }
+    by_service
+}
+
 /// Replaces a rule's advice on adopted workloads by its findings in their manifests. Returns that advice.
 pub(super) fn judge_manifests(
     rule: &Rule,
@@ -114,46 +159,47 @@ pub(super) fn judge_manifests(
     let Some((_, field)) = FIELDS.iter().find(|(id, _)| *id == rule.id) else {
         return Vec::new();
     };
-    let Check::Both(_, check) = rule.check else {
+    let Check::Both(_, check_manifests) = rule.check else {
         return Vec::new();
     };
-    let mut earlier = BTreeMap::new();
-    for finding in findings.iter() {
-        earlier.extend(
-            adopted_service(blueprint, finding).map(|service| (service.name.as_str(), (service, finding.clone()))),
-        );
-    }
+
+    // These findings are recorded before the advice is removed, because a manifest may confirm the advice.
+    let in_blueprint = findings_by_service(blueprint, findings);
     let is_advice = |finding: &mut Diagnostic| {
         adopted_service(blueprint, finding).is_some_and(|service| is_design_advice(rule, service))
     };
     let advice = findings.extract_if(.., is_advice).collect();
+
     let mut in_manifests = Vec::new();
-    check(manifests, &mut in_manifests);
-    for mut found in in_manifests {
-        let Place::Span(span) = found.primary.place else {
+    check_manifests(manifests, &mut in_manifests);
+    let moved = in_manifests
+        .into_iter()
+        .filter_map(|finding| move_to_blueprint(rule, manifests, field, finding));
+
+    for AdoptedFinding { service, finding } in moved {
+        let Some((service, blueprint_finding)) = in_blueprint.get(service) else {
+            findings.push(finding);
             continue;
         };
-        let name = manifests.sources[span.file as usize].name.trim_end_matches(".json");
-        let path = locate(manifests, span, name, field);
-        let is_sidecar = matches!(path.steps().last(), Some(Step::Index(_)));
-        found.primary.place = Place::Value(path);
-        found.related.clear();
-        found.fix = FIXES
-            .iter()
-            .find(|(id, _)| *id == rule.id && !is_sidecar)
-            .map(|(_, fix)| (*fix).to_owned())
-            .or(found.fix);
-        match earlier.get(name) {
-            Some((service, _)) if !is_design_advice(rule, service) => {}
-            // This one has the words of the blueprint, and the value for `--fix`.
-            Some((_, same)) if same.primary.place == found.primary.place => {
-                findings.push(Diagnostic {
-                    level: found.level,
-                    ..same.clone()
-                });
-            }
-            _ => findings.push(found),
+
+        // Only advice was removed. Any other finding is still in the list, and a second one would repeat it.
+        let is_still_reported = !is_design_advice(rule, service);
+        if is_still_reported {
+            continue;
+        }
+
+        // Confirmed advice has the words of the blueprint and the value for `--fix`, so it returns at the level that
+        // the manifest justifies.
+        let confirms_advice = blueprint_finding.primary.place == finding.primary.place;
+        if confirms_advice {
+            findings.push(Diagnostic {
+                level: finding.level,
+                ..blueprint_finding.clone()
+            });
+        } else {
+            findings.push(finding);
         }
     }
+
     advice
 }
