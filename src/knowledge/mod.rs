@@ -20,6 +20,8 @@ pub(crate) mod placeholders;
 pub(crate) mod prometheus_login;
 pub(crate) mod providers;
 pub(crate) mod provisioners;
+#[cfg(feature = "live")]
+pub(crate) mod proxy;
 pub(crate) mod quantities;
 pub(crate) mod redis_clients;
 pub(crate) mod redis_files;

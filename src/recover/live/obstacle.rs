@@ -9,56 +9,76 @@ use serde_json::{Value, json};
 use crate::assess::region::SILENCE;
 use crate::document::url::UrlParts;
 use crate::env::process::{self, ProcessExit, ProcessOutput};
+use crate::knowledge::proxy::ProxyConvention;
 use crate::kubernetes::tree::array_or_empty;
 
 /// The reason on this computer, if any, why a command got no answer.
 pub(super) fn find_obstacle(words: &[String], ran: &ProcessOutput) -> Option<String> {
     match words {
-        [program, _, context, _, _, ..] if program == "kubectl" => {
-            let view = ["config", "view", "--minify", "--output=json"].map(str::to_owned);
-            let view = process::run(&[&words[..5], &view].concat(), Path::new("."), &[], "", 2 * SILENCE);
-            // Google's wrapper of kubectl logs in first, to choose a version.
-            if view.exit == ProcessExit::TimedOut {
-                return Some(format!(
-                    "kubectl hangs at its start; use the context {context} in a terminal to log in"
-                ));
-            }
-            let config: Value = serde_json::from_str(&view.stdout).ok()?;
-            let cluster = &config["clusters"][0]["cluster"];
-            let login = &config["users"][0]["user"]["exec"];
-            let own = cluster["proxy-url"].as_str().map(str::to_owned);
-            let proxy = own.or_else(|| proxy_for(cluster["server"].as_str()?));
-            proxy
-                .and_then(|proxy| check_proxy(&proxy))
-                .or_else(|| check_login(context, login, cluster, ran))
-        }
-        // curl names the host that it could not reach.
-        _ => ["https_proxy", "http_proxy", "all_proxy"]
-            .into_iter()
-            .filter_map(variable)
-            .filter(|proxy| ran.stderr.contains(UrlParts::split(proxy).host_and_port().0))
-            .find_map(|proxy| check_proxy(&proxy)),
+        // The first five words of a call of kubectl are the program and its global options.
+        [program, _, context, _, _, ..] if program == "kubectl" => find_kubectl_obstacle(&words[..5], context, ran),
+        _ => find_curl_obstacle(ran),
     }
 }
 
-fn variable(name: &str) -> Option<String> {
+/// Checks what kubectl needs before it can reach a cluster: its own start, the proxy and the login. `kubectl` is the
+/// program with the options that select the `context`.
+fn find_kubectl_obstacle(kubectl: &[String], context: &str, ran: &ProcessOutput) -> Option<String> {
+    let arguments = ["config", "view", "--minify", "--output=json"].map(str::to_owned);
+    let view = process::run(&[kubectl, &arguments].concat(), Path::new("."), &[], "", 2 * SILENCE);
+
+    // `config view` only reads a file. It can still hang, because Google's wrapper of kubectl logs in first, to choose
+    // a version.
+    if view.exit == ProcessExit::TimedOut {
+        return Some(format!(
+            "kubectl hangs at its start; use the context {context} in a terminal to log in"
+        ));
+    }
+
+    // `--minify` leaves only the cluster and the user of the context.
+    let config: Value = serde_json::from_str(&view.stdout).ok()?;
+    let cluster = &config["clusters"][0]["cluster"];
+    let login = &config["users"][0]["user"]["exec"];
+
+    // The proxy comes first: a login that uses a dead proxy fails too, and logging in again would not help.
+    let proxy_fault = cluster_proxy(cluster).and_then(|proxy| check_proxy(&proxy));
+    proxy_fault.or_else(|| check_login(context, login, cluster, ran))
+}
+
+/// The proxy through which kubectl reaches a cluster of its kubeconfig. `proxy-url` overrides the environment.
+fn cluster_proxy(cluster: &Value) -> Option<String> {
+    if let Some(proxy) = cluster["proxy-url"].as_str() {
+        return Some(proxy.to_owned());
+    }
+
+    // `server` may omit the scheme, which decides between `HTTPS_PROXY` and `HTTP_PROXY`.
+    let server = UrlParts::split(cluster["server"].as_str()?);
+    let url = format!("{}://{}", server.scheme.unwrap_or("https"), server.rest);
+    let variable = ProxyConvention::Kubectl.choose_variable(&url)?;
+    Some(variable.value)
+}
+
+/// Checks the proxies that curl's error mentions. curl names the host that it could not reach, so a proxy that the
+/// error does not name has either answered or was not used.
+fn find_curl_obstacle(ran: &ProcessOutput) -> Option<String> {
+    let is_named_in_error = |proxy: &String| ran.stderr.contains(UrlParts::split(proxy).host_and_port().0);
+
+    ["https_proxy", "http_proxy", "all_proxy"]
+        .into_iter()
+        .filter_map(read_variable)
+        .filter(is_named_in_error)
+        .find_map(|proxy| check_proxy(&proxy))
+}
+
+/// The value of an environment variable in upper or lower case, unless it is empty.
+fn read_variable(name: &str) -> Option<String> {
     [name.to_uppercase(), name.to_owned()]
         .iter()
         .filter_map(|name| std::env::var(name).ok())
-        .find(|it| !it.is_empty())
+        .find(|value| !value.is_empty())
 }
 
-/// The proxy that the environment gives kubectl. Ranges in `NO_PROXY` are not read, which can only add a doubt.
-fn proxy_for(server: &str) -> Option<String> {
-    let url = UrlParts::split(server);
-    let host = url.host_and_port().0;
-    let exceptions = variable("no_proxy").unwrap_or_default();
-    let covers = |name: &str| name == "*" || format!(".{host}").ends_with(&format!(".{}", name.trim_matches('.')));
-    let is_loopback = host == "localhost" || host.starts_with("127.") || host == "[::1]";
-    let is_direct = is_loopback || exceptions.split(',').map(str::trim).any(covers);
-    variable(&format!("{}_proxy", url.scheme.unwrap_or("https"))).filter(|_| !is_direct)
-}
-
+/// Describes the proxy, without its password, if it accepts no connection.
 fn check_proxy(proxy: &str) -> Option<String> {
     let url = UrlParts::split(proxy);
     let (host, port) = url.host_and_port();

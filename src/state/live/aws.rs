@@ -24,7 +24,8 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
 use super::error_chain;
-use super::proxy::ProxyConvention;
+use super::proxy::ProxyChoice;
+use crate::knowledge::proxy::ProxyConvention;
 
 /// Loads the configuration and logs in once, so that no retry starts a slow `credential_process` again.
 pub(super) async fn load_config(timeout: Duration) -> anyhow::Result<SdkConfig> {
@@ -129,9 +130,8 @@ impl ProxyRouter {
     fn send_request(&self, request: HttpRequest) -> anyhow::Result<HttpConnectorFuture> {
         let is_container_login = env::var("AWS_CONTAINER_CREDENTIALS_FULL_URI")
             .is_ok_and(|url| url.trim_end_matches('/') == request.uri().trim_end_matches('/'));
-        let proxy = ProxyConvention::AwsCli
-            .choose_proxy(request.uri())?
-            .filter(|_| !is_container_login);
+        let proxy =
+            ProxyChoice::from_environment(ProxyConvention::AwsCli, request.uri())?.filter(|_| !is_container_login);
         let config = match &proxy {
             Some(proxy) if proxy.is_socks() => bail!("{} names a SOCKS proxy; AWS needs an HTTP proxy", proxy.setting),
             Some(proxy) => ProxyConfig::all(proxy.url.to_string())?,

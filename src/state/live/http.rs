@@ -10,9 +10,10 @@ use ureq::tls::{Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConf
 use ureq::{Agent, Proxy, RequestBuilder};
 
 use super::super::{QueryOptions, SourceError};
-use super::proxy::ProxyConvention;
+use super::proxy::ProxyChoice;
 use super::tls::ClientTlsFiles;
 use crate::knowledge::prometheus_login::PROMETHEUS_HEADERS;
+use crate::knowledge::proxy::ProxyConvention;
 use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 
 const MAX_RESPONSE_BYTES: u64 = 32 << 20;
@@ -222,7 +223,7 @@ fn prepare_request<Body>(
             request = request.header(*header, HeaderValue::from_str(value.trim()).map_err(invalid)?);
         }
     }
-    let Some(proxy) = ProxyConvention::Http.choose_proxy(url)? else {
+    let Some(proxy) = ProxyChoice::from_environment(ProxyConvention::Http, url)? else {
         return Ok(request);
     };
     // The proxy resolves the name, as it does for kubectl.
@@ -231,7 +232,7 @@ fn prepare_request<Body>(
 }
 
 fn proxy_note(url: &str) -> String {
-    let proxy = ProxyConvention::Http.choose_proxy(url).ok().flatten();
+    let proxy = ProxyChoice::from_environment(ProxyConvention::Http, url).ok().flatten();
     proxy
         .map(|proxy| format!(" ({})", proxy.description()))
         .unwrap_or_default()

@@ -16,8 +16,9 @@ use rustls::pki_types::pem::PemObject as _;
 use secrecy::ExposeSecret;
 
 use super::super::SourceError;
-use super::proxy::{ProxyChoice, ProxyConvention};
+use super::proxy::ProxyChoice;
 use super::{error_chain, login_plugin};
+use crate::knowledge::proxy::ProxyConvention;
 
 /// Builds the client of the named context, the current one, or the pod that hagen runs in. `hint` says how to select
 /// another context.
@@ -57,7 +58,7 @@ pub(super) async fn build_client(
 fn choose_proxy(config: &Config, proxy_url: Option<&str>) -> anyhow::Result<Option<ProxyChoice>> {
     let proxy = match proxy_url.filter(|url| !url.is_empty()) {
         Some(url) => Some(ProxyChoice::parse("`proxy-url`", url)?),
-        None => ProxyConvention::Kubectl.choose_proxy(&config.cluster_url.to_string())?,
+        None => ProxyChoice::from_environment(ProxyConvention::Kubectl, &config.cluster_url.to_string())?,
     };
     if let Some(proxy) = proxy
         .as_ref()
