@@ -168,8 +168,8 @@ impl LostAccount<'_> {
             return None;
         }
 
-        let mode = self.lock_mode(name, destination);
         let period = self.lock_period(name, destination.immutable?, full_gap);
+        let mode = self.lock_mode(name, destination);
 
         // The lock must be permanent and must also last long enough, so the worse of the two results counts.
         let is_mode_worse = mode.status > period.status;
