@@ -65,12 +65,12 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
             let next = &first.next_stops[0];
             let at = path!["redis", redis.name];
             let title = format!(
-                "after a failover from zone `{lost}`, the loss of `{next}` stops `{}`, and no alert warns you",
+                "no alert warns you when a failover leaves too many primaries of `{}` in one zone",
                 redis.name
             );
             let mut finding = RULE
                 .finding(Place::Key(at.clone()), title)
-                .label("it does not fail back automatically");
+                .label("Redis does not fail back automatically");
             finding = if off {
                 let alert = path!["monitoring", "alerts", ALERT, "enabled"];
                 finding
@@ -89,8 +89,10 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
                         format!("{} zones", zones.len()),
                     )
                     .because(format!(
-                        "replicas in other zones replace the primaries of `{lost}`, so `{next}` may have at least \
-                         half of the {} primaries; without it, the cluster cannot reach {} votes (X-RD-6)",
+                        "the layout is correct, and survives the loss of any one zone. But if `{lost}` fails, replicas \
+                         in other zones become primaries, and stay primaries after `{lost}` returns. `{next}` may then \
+                         have at least half of the {} primaries. If `{next}` fails too, the cluster stops, because an \
+                         election needs the votes of {} primaries (X-RD-6)",
                         redis.spec.shards(),
                         first.majority
                     )),
