@@ -44,7 +44,8 @@ pub(crate) fn render_grouped(sections: &[Section<'_>], look: Look, places: Place
     let redactions: Vec<Redactions> = sections.iter().map(Redactions::new).collect();
     let mut out = String::new();
     let mut is_whole = true;
-    for kind in kinds::group_findings(sections) {
+    let groups = kinds::group_findings(sections).into_iter();
+    for kind in groups.flat_map(FindingGroup::separate_errors) {
         let Some((section, finding)) = kind.first() else {
             continue;
         };
@@ -91,13 +92,15 @@ fn group_notes(kind: &FindingGroup<'_>, places: Places) -> (Vec<(Level<'static>,
         let (names, unnamed) = list_locations(findings, finding.fix.as_deref(), places);
         left += unnamed;
         let title = sanitize_message(&finding.title);
+        let level = finding.level.name();
+        let count = if findings.len() > 1 {
+            format!(", in {}", kinds::count_locations(findings, false))
+        } else {
+            String::new()
+        };
         texts.push((
             Level::NOTE,
-            format!(
-                "in {}: {title}\n{}",
-                kinds::count_locations(findings, false),
-                names.trim_start()
-            ),
+            format!("another {level} of this rule{count}: {title}\n{}", names.trim_start()),
         ));
         if let Some(fix) = finding.fix.as_deref().filter(|fix| !fixes.contains(&Some(fix))) {
             texts.push((Level::HELP, sanitize_message(fix)));

@@ -32,6 +32,27 @@ impl<'a> FindingGroup<'a> {
         self.wordings.iter().map(Vec::len).sum()
     }
 
+    /// Gives errors with different wordings a group each, so that each gets its own excerpt. The user must fix every
+    /// error, and would overlook an error about PostgreSQL in a note below an error about Redis.
+    pub(crate) fn separate_errors(mut self) -> Vec<Self> {
+        let is_error = self.first().is_some_and(|(_, finding)| finding.level == Level::Error);
+        if !is_error {
+            return vec![self];
+        }
+
+        // The wordings beyond the limit stay in the last group, so that a flood of errors still gives a short report.
+        let separate = (self.wordings.len() - 1).min(MAX_WORDINGS);
+        let mut groups: Vec<Self> = self
+            .wordings
+            .drain(..separate)
+            .map(|findings| Self {
+                wordings: vec![findings],
+            })
+            .collect();
+        groups.push(self);
+        groups
+    }
+
     /// The wordings to show after the first, and the number of findings omitted.
     pub(crate) fn other_wordings(&self, places: Places) -> (&[Vec<SectionFinding<'a>>], usize) {
         let others = self.wordings.get(1..).unwrap_or_default();

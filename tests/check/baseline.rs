@@ -108,7 +108,8 @@ fn errors_come_first_and_two_faults_of_one_rule_are_both_reported() {
         fixes.len() == 2 && fixes.iter().all(|fix| printed.contains(fix)),
         "{fixes:?}\n{printed}"
     );
-    assert_eq!(printed.matches("[K8109]").count(), 1, "{printed}");
+    // Errors with different messages each have their own excerpt.
+    assert_eq!(printed.matches("[K8109]").count(), 2, "{printed}");
 }
 
 #[test]

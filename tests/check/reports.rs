@@ -167,3 +167,47 @@ fn an_excerpt_hides_the_token_of_a_heartbeat() {
         .prints("send_resolve: false")
         .lacks("b8d8a82ea278");
 }
+
+/// A PostgreSQL and a Redis backup, which both lack their images.
+const WITHOUT_IMAGES: &str = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+regions: {home: {role: primary, zones: [a, b, c]}}
+postgres:
+  main: {manager: patroni, version: 17, storage: {size: 1Gi}}
+redis:
+  jobs: {memory: 1Gi, storage: {size: 5Gi}, backup: {snapshot: '0 * * * *', to: [backup.store]}}
+backup:
+  store: {kind: s3, bucket: shop-backups, region: eu-west-1}
+";
+
+#[test]
+fn different_errors_of_one_rule_each_get_an_excerpt() {
+    Shell::with_blueprint(WITHOUT_IMAGES)
+        .run("check b.yaml")
+        .exits(1)
+        .prints("error[BP041]: the images of members")
+        .prints("error[BP041]: the image of the backup job is missing");
+}
+
+#[test]
+fn a_different_finding_in_a_note_is_called_another_finding() {
+    let blueprint = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+objectives: {rto: 30m, rpo: 5m}
+regions: {home: {role: primary, zones: [a, b, c]}}
+redis:
+  jobs:
+    use: queue
+    memory: 1Gi
+    storage: {size: 5Gi}
+    backup: {snapshot: '* * * * *', to: [backup.store], image: 'example.com/backup:1'}
+backup:
+  store: {kind: s3, bucket: shop-backups, region: eu-west-1}
+";
+    Shell::with_blueprint(blueprint)
+        .run("check b.yaml")
+        .prints("= note: another info of this rule: hagen cannot check")
+        .lacks("in 1 place");
+}
