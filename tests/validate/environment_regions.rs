@@ -238,3 +238,29 @@ fn an_overlay_for_a_removed_region_names_the_cause() {
         .exits(1)
         .prints("the base has no `regions.ap-southeast-2`, so if you have removed it there, remove it here too");
 }
+
+#[test]
+fn no_fix_asks_for_an_address_of_a_removed_region() {
+    let blueprint = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+regions:
+  east: {role: primary, zones: [a, b, c]}
+  west: {role: secondary, zones: [d, e, f]}
+services:
+  api: {image: 'example.com/api:1', port: 80, needs: {postgres.main: {via: pool}}}
+postgres:
+  main:
+    manager: cloudnative-pg
+    version: 17
+    storage: {size: 1Gi}
+    fence: true
+    crossRegion: {to: [west, north], endpoints: {east: east.example.com, west: west.example.com}}
+";
+    Shell::with_blueprint(blueprint)
+        .run("validate b.yaml")
+        .exits(1)
+        .prints("there is no region `north`")
+        .prints("west: pool.west.example.com}")
+        .lacks("BP540");
+}

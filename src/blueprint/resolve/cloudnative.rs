@@ -246,6 +246,8 @@ impl Resolver<'_> {
             .filter(|service| service.on_kubernetes())
             .filter(writes)
             .find(runs);
+        // A region that does not exist needs no address. BP013 reports it.
+        let regions: Vec<&String> = regions.into_iter().filter(|name| self.has_region(name)).collect();
         let missing = regions.iter().any(|region| !cross.pool_endpoints.contains_key(*region));
         if let Some(client) = client.filter(|_| cluster.has_pool() && missing) {
             let all: Vec<String> = regions

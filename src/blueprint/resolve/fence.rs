@@ -6,8 +6,18 @@ use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
 
 impl Resolver<'_> {
+    pub(super) fn has_region(&self, name: &str) -> bool {
+        self.regions.iter().any(|region| region.name == name)
+    }
+
     pub(super) fn check_fences(&mut self, clusters: &[Postgres]) {
         for cluster in clusters {
+            // BP013 reports a region that does not exist. Asking for its endpoint would contradict that fix.
+            let mut replica_regions = cluster.spec.cross_region.iter().flat_map(|cross| &cross.to);
+            if replica_regions.any(|name| !self.has_region(name)) {
+                continue;
+            }
+
             if self.extensions.written_fence(&cluster.name) == Some(true)
                 && let Some((why, fix)) = cluster.fence_obstacle()
             {
