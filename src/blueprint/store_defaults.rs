@@ -3,7 +3,7 @@
 use super::declared_stores::{DeclaredStore, FailoverMode, ReplicationMode, RunBy};
 use super::pod_place::PodPlace;
 use super::vendor::Vendor;
-use super::{Blueprint, ItemRef, Region};
+use super::{Blueprint, ItemRef, Region, Service};
 use crate::knowledge::engines::{EngineFamily, KnownEngine};
 use crate::knowledge::keys::EngineHint;
 
@@ -24,6 +24,20 @@ impl Blueprint {
     pub(crate) fn store_of_service(&self, service: &str) -> Option<(&str, &DeclaredStore)> {
         let name = self.store_by_service.get(service)?;
         Some((name, self.declared_store(name)?))
+    }
+
+    /// Whether the pods of a service run a datastore, according to `stores` or to their image. Advice for applications
+    /// does not suit them: they may not speak HTTP, and a further pod would have data of its own.
+    pub(crate) fn runs_datastore(&self, service: &Service) -> bool {
+        let adopted_image = service
+            .spec
+            .adopted
+            .as_ref()
+            .and_then(|adopted| adopted.image.as_deref());
+        let image = adopted_image.or(service.spec.image.as_ref().map(|image| image.as_str()));
+        let engine = image.and_then(KnownEngine::from_name);
+
+        self.store_of_service(&service.name).is_some() || engine.is_some_and(|engine| engine.locks_data)
     }
 }
 

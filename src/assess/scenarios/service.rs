@@ -207,9 +207,12 @@ fn undetected_hang_effect(pods: &ServicePart<'_>, healthy_pods: usize, restart: 
 
     // A probe would make the manual step unnecessary, so it comes first among the fields that make the time known.
     let is_worker = pods.spec.port == 0;
+    let is_datastore = pods.blueprint.runs_datastore(pods);
     if deletion.time.bound == Bound::Unknown {
         let probe = if is_worker {
             "probes.liveness.command"
+        } else if is_datastore {
+            "probes.readiness.command"
         } else {
             "probes.readiness.http"
         };
@@ -220,6 +223,8 @@ fn undetected_hang_effect(pods: &ServicePart<'_>, healthy_pods: usize, restart: 
         "Only a probe with `httpGet`, `grpc` or `exec` lets Kubernetes see that a process hangs."
     } else if is_worker {
         "With `probes.liveness.command`, Kubernetes would restart a hung worker."
+    } else if is_datastore {
+        "A hung process passes TCP probes. With `probes.readiness.command`, Kubernetes would stop sending it requests."
     } else {
         "A hung process passes TCP probes. With `probes.readiness.http`, Kubernetes would stop sending it requests."
     };

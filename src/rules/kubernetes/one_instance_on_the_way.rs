@@ -41,7 +41,8 @@
 //!
 //! # Fix
 //! Run at least two instances in two zones. Use three zones if a quorum must survive. If the system runs at one site by
-//! design, set `singleSite: true` in its region.
+//! design, set `singleSite: true` in its region. A datastore needs replication and automatic failover: more pods of a
+//! plain Redis or PostgreSQL would each have data of their own.
 //!
 //! # Source
 //! R-K8-24 (walk over the single points of failure).
@@ -115,7 +116,7 @@ pub(super) fn find_single_points_of_failure(plan: &Plan<'_>, findings: &mut Vec<
         );
     }
     for service in services {
-        check_service(service, region, findings);
+        check_service(blueprint, service, region, findings);
     }
     for store in stores {
         match store {
@@ -185,21 +186,30 @@ fn single_point_finding(at: Path, title: String, why: &str, fix: &str) -> Diagno
         .fix(fix)
 }
 
-fn check_service(service: &Service, region: &Region, findings: &mut Vec<Diagnostic>) {
+fn check_service(blueprint: &Blueprint, service: &Service, region: &Region, findings: &mut Vec<Diagnostic>) {
     let at = path!["services", service.name];
     if !service.on_kubernetes() {
         return;
     }
     if service.spec.replicas.min == 1 {
         let place = at.key("replicas").key("min");
+        let is_datastore = blueprint.runs_datastore(service);
+        let fix = if is_datastore {
+            "migrate this datastore to a setup with replication and automatic failover; keep `min: 1` until then, \
+             because each further pod would have data of its own"
+        } else {
+            "set `min: 3`, or at least 2"
+        };
         let finding = single_point_finding(
             place.clone(),
             only_pod_title("requests", &service.name),
             "the service is down while the pod is replaced after a node loss, a node drain or a crash",
-            "set `min: 3`, or at least 2",
+            fix,
         );
-        let fits = service.spec.replicas.max.is_none_or(|max| max >= 3);
-        findings.push(if fits { finding.edit(place, 3) } else { finding });
+
+        // `--fix` must not split the data of a datastore among three pods.
+        let can_add_pods = !is_datastore && service.spec.replicas.max.is_none_or(|max| max >= 3);
+        findings.push(if can_add_pods { finding.edit(place, 3) } else { finding });
     } else if service.spec.spread.zone == SpreadMode::None && region.spec.zones.len() > 1 {
         findings.push(
             single_point_finding(

@@ -29,7 +29,7 @@
 use super::objects::{Object, list_at, node_at, text_at};
 use super::services::core_services;
 use super::traffic::TrafficIndex;
-use super::volumes::{image_name, may_be_a_store};
+use super::volumes::{image_name, may_be_a_store, needs_exclusive_data};
 use super::workloads::{containers, object_label, unpatched_workloads};
 use crate::knowledge::image::ImageName;
 use crate::rules::prelude::*;
@@ -86,13 +86,19 @@ fn find_missing_readiness_probes(files: &View<'_>, findings: &mut Vec<Diagnostic
                 "without a probe a pod is ready as soon as its process exists, in each rollout and after each restart",
             )
         };
+        // Most datastores do not speak HTTP.
+        let stricter_probe = if needs_exclusive_data(container) {
+            "`exec` with a command that queries the datastore"
+        } else {
+            "`httpGet` with a readiness path"
+        };
         let mut found = RULE
             .finding(Place::Span(place.span), title)
             .label("no `readinessProbe`")
             .also(sender, label)
             .because(why)
             .fix(format!(
-                "add `readinessProbe: {{tcpSocket: {{port: {}}}}}`, or `httpGet` with a readiness path",
+                "add `readinessProbe: {{tcpSocket: {{port: {}}}}}`, or {stricter_probe}",
                 port.unwrap_or("PORT").escape_debug()
             ));
         found.level = if matters { Level::Warning } else { Level::Info };
