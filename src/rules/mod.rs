@@ -16,6 +16,7 @@ mod rego_ids;
 pub mod rendered;
 pub(crate) mod revision;
 mod rule;
+mod snapshot_advice;
 mod spelling;
 mod stores;
 mod view;

@@ -173,3 +173,76 @@ fn a_target_without_a_verdict_names_its_missing_fields() {
         ["hagen cannot check the RTO of 30 min without `operations.decision.restore`"]
     );
 }
+
+/// The fix of the finding with this id.
+#[track_caller]
+fn fix_of(id: &str, overlay: &str) -> String {
+    let (verdicts, others) = check_overlay(overlay);
+    let finding = verdicts.into_iter().chain(others).find(|finding| finding.id == id);
+    finding.expect(id).fix.unwrap()
+}
+
+#[test]
+fn a_constant_is_lowered_only_after_a_measurement() {
+    let overlay = format!("assessment: {{constants: {{redis-lag: {{worst: 9h, {MEASURED}}}}}}}");
+    let fix = fix_of("TG001", &overlay);
+    assert!(
+        fix.contains("then measure it and set the result in `assessment.constants.redis-lag"),
+        "{fix}"
+    );
+}
+
+#[test]
+fn a_snapshot_schedule_does_not_promise_the_rpo_of_a_lost_region() {
+    const CAVEAT: &str = "may not be enough, because the replica of `backup.store` lags";
+    let strict = "redis: {sessions: {objectives: {rpo: 30m}}}";
+    let for_region = "redis: {sessions: {objectives: {scenarios: {region-loss: {rpo: 30m}}}}}";
+    let unreplicated = format!("{strict}\nbackup: {{store: {{replicateTo: null, replicaBucket: null}}}}");
+
+    assert!(fix_of("BK003", strict).contains(CAVEAT));
+    assert!(fix_of("RD020", for_region).contains(CAVEAT));
+    assert!(!fix_of("BK003", &unreplicated).contains(CAVEAT));
+}
+
+/// An application, and a plain Redis that runs as a service.
+const PLAIN_REDIS: &str = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+objectives: {rto: 30m}
+regions: {home: {role: primary, zones: [a, b, c]}}
+platform: {sharedNamespace: true}
+services:
+  redis:
+    port: 6379
+    replicas: {min: 1}
+    selector: {app: redis}
+    adopted: {image: 'redis:7.4', service: {}}
+  web:
+    image: example.com/web:1
+    port: 80
+    exposure: public
+    route: {host: www.example.com, path: /}
+    probes: {readiness: {http: /ready}, liveness: {http: /live}}
+    needs: {services.redis: {}}
+";
+
+#[test]
+fn a_datastore_among_the_services_gets_no_advice_for_applications() {
+    // Either its image or its entry under `stores` shows that it is a datastore.
+    let declared = PLAIN_REDIS.replace("redis:7.4", "example.com/cache:1")
+        + "stores: {redis: {engine: redis, services: [redis], volume: pod, replication: none, cache: true}}\n";
+    for blueprint in [PLAIN_REDIS, &declared] {
+        let shell = Shell::with_blueprint(blueprint);
+        shell
+            .run("check b.yaml --fix")
+            .prints("keep `min: 1` until then")
+            .prints("`services.redis.probes.readiness.command`")
+            .lacks("services.redis.probes.readiness.http");
+        assert_eq!(shell.read("b.yaml"), blueprint);
+    }
+
+    Shell::with_blueprint(PLAIN_REDIS)
+        .run("check b.yaml")
+        .prints("or `exec` with a command that queries the datastore")
+        .lacks("`httpGet`");
+}

@@ -33,6 +33,7 @@ use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::plan::targets::{ObjectiveKind, scenario_name, strictest_target};
 use crate::rules::prelude::*;
+use crate::rules::snapshot_advice::replication_caveat;
 use crate::verdict;
 
 pub(crate) static RULE: Rule = Rule {
@@ -71,13 +72,14 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         if !loss.exceeds_by("snapshot", rpo.time) || elsewhere && region_only && blueprint.regions.len() > 1 {
             continue;
         }
-        let fix = verdict::slowest_schedule_within(loss.room_for("snapshot", rpo.time)).map_or_else(
-            || {
-                "snapshots cannot run that often: declare the acceptable loss under `objectives` of this Redis"
-                    .to_owned()
-            },
-            |cron| format!("set `snapshot: {cron:?}`, or give this Redis an RPO of {lost:#} or more"),
-        );
+        let caveat = replication_caveat(blueprint, &redis)
+            .filter(|_| scenarios.contains(&Scenario::RegionLoss))
+            .unwrap_or_default();
+        let fix = match verdict::slowest_schedule_within(loss.room_for("snapshot", rpo.time)) {
+            Some(cron) => format!("set `snapshot: {cron:?}`, or give this Redis an RPO of {lost:#} or more{caveat}"),
+            None => "snapshots cannot run that often: declare the acceptable loss under `objectives` of this Redis"
+                .to_owned(),
+        };
         findings.push(
             RULE.finding(
                 Place::Value(path!["redis", redis.name, "backup", "snapshot"]),

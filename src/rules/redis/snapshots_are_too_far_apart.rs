@@ -31,6 +31,7 @@ use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
 use crate::plan::targets;
 use crate::rules::prelude::*;
+use crate::rules::snapshot_advice::replication_caveat;
 use crate::verdict;
 
 pub(crate) static RULE: Rule = Rule {
@@ -71,6 +72,7 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
         }
         let schedule = verdict::slowest_schedule_within(loss.room_for("snapshot", rpo.value));
         let closer = schedule.map(|schedule| format!("set `snapshot: \"{schedule}\"`, or "));
+        let caveat = replication_caveat(blueprint, &redis).unwrap_or_default();
         findings.push(
             RULE.finding(
                 Place::Value(item.at.key("backup").key("snapshot")),
@@ -91,7 +93,7 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
                  region: {gap:#} plus the duration of the next snapshot (X-PG-2)"
             ))
             .fix(format!(
-                "{}set an RPO for the loss of a region of {:#} or more",
+                "{}set an RPO for the loss of a region of {:#} or more{caveat}",
                 closer.unwrap_or_default(),
                 loss.worst()
             )),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::reported::{ReportedCauses, TargetedFigure};
-use crate::assess::constants::STEP;
+use crate::assess::constants::{STEP, override_key};
 use crate::assess::derivation::{Derivation, Input, Role, Term};
 use crate::assess::time::Bound;
 use crate::blueprint::ItemRef;
@@ -242,10 +242,7 @@ impl<'a> Miss<'a> {
                 format!("give `{}` a `backup` that survives this failure", self.cause.item)
             }
             None if self.cause.inputs.is_empty() => "remove the cause".to_owned(),
-            None => format!(
-                "shorten the longest step, which depends on {}",
-                format_names(self.cause.inputs.iter().map(|input| &input.field))
-            ),
+            None => shortening_advice(self.cause),
         };
         let other = match time.bound {
             Bound::Unbounded => "waive the risk".to_owned(),
@@ -258,6 +255,21 @@ impl<'a> Miss<'a> {
         };
         format!("{change}, or {other}; see `hagen assess --{flag} {}`", scenario.id)
     }
+}
+
+/// The advice for a step that no proposed change shortens.
+fn shortening_advice(step: &Term) -> String {
+    let fields = step.inputs.iter().map(|input| &input.field);
+    let (constants, settings): (Vec<_>, Vec<_>) = fields.partition(|field| override_key(field).is_some());
+    if constants.is_empty() {
+        return format!("shorten the longest step, which depends on {}", format_names(settings));
+    }
+
+    // A constant only records a time. A lower value would change the verdict, but not the system.
+    format!(
+        "make the longest step faster in the running system, then measure it and set the result in {}",
+        format_names(constants)
+    )
 }
 
 /// Searches only for the worst figure of each miss.
