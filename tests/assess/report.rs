@@ -233,3 +233,20 @@ fn a_measurement_far_from_the_derived_time_gets_a_warning() {
     run("3h").prints("is 3 h, far from");
     run("30m").lacks("far from");
 }
+
+#[test]
+fn the_first_screen_counts_the_instances_of_all_shards() {
+    let blueprint = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+regions: {home: {role: primary, zones: [a, b, c]}}
+redis:
+  cache: {topology: cluster, shards: 3, replicasPerShard: 1, memory: 1Gi, storage: {size: 5Gi}}
+stores:
+  search: {engine: opensearch, shards: 4, members: 3}
+";
+    Shell::with_blueprint(blueprint)
+        .run("assess b.yaml")
+        .prints("6 (3 shards)")
+        .prints("12 (4 shards)");
+}

@@ -225,13 +225,23 @@ fn declared_replicas(blueprint: &Blueprint, store: &DeclaredStore) -> String {
             .chain(of_pods)
             .filter_map(|place| place.zone.as_ref()),
     );
+    let count = count_instances(replicas as usize, store.shards.unwrap_or(1));
     match store.volume {
-        _ if replicas > 1 && store.replication == Some(ReplicationMode::None) => format!("{replicas}, unreplicated"),
+        _ if replicas > 1 && store.replication == Some(ReplicationMode::None) => format!("{count}, unreplicated"),
         // Several instances run, but hagen does not know whether they replicate.
-        _ if replicas > 1 && !store.replicates() => format!("{replicas}, unverified"),
-        Some(MemberVolume::Pod) if !store.cache => format!("{replicas}, no PVC"),
-        _ if replicas == 1 || zones.is_empty() => replicas.to_string(),
-        _ => format!("{replicas} in {}", count_noun(zones.len(), "zone")),
+        _ if replicas > 1 && !store.replicates() => format!("{count}, unverified"),
+        Some(MemberVolume::Pod) if !store.cache => format!("{count}, no PVC"),
+        _ if replicas == 1 || zones.is_empty() => count,
+        _ => format!("{count} in {}", count_noun(zones.len(), "zone")),
+    }
+}
+
+/// The number of instances as kubectl would show it. Three shards of two instances give `6 (3 shards)`.
+fn count_instances(per_shard: usize, shards: u32) -> String {
+    if shards > 1 {
+        format!("{} ({shards} shards)", per_shard * shards as usize)
+    } else {
+        per_shard.to_string()
     }
 }
 
@@ -276,7 +286,13 @@ fn designed_replicas(blueprint: &Blueprint, item: &str) -> String {
         (None, Some(ItemRef::Service(name))) => return workload_replicas(blueprint, name),
         (None, _) => None,
     };
-    count.map_or_else(|| "managed".to_owned(), |count| count.to_string())
+
+    let redis = blueprint
+        .redis
+        .iter()
+        .find(|redis| ItemRef::Redis(&redis.name).to_string() == item);
+    let shards = redis.map_or(1, |redis| redis.spec.shards());
+    count.map_or_else(|| "managed".to_owned(), |count| count_instances(count, shards))
 }
 
 /// `loss` is that of a restore from the best backup.
