@@ -283,3 +283,13 @@ fn another_passphrase_cannot_read_the_backups() {
     shell.edit("b.yaml", "key: first", "key: second");
     assert_rating(&shell, "out", "secrets.sh word data-loss");
 }
+
+#[test]
+fn a_reason_names_its_setting_apart_from_the_risk() {
+    let shell = Shell::with_blueprint(HOSTS).render();
+    edit_blueprint(&shell, "20d", "2d");
+    shell
+        .run("diff b.yaml --against out")
+        .prints(" (setting: retention)")
+        .lacks("[retention]");
+}

@@ -316,37 +316,46 @@ pub(super) fn write_changes(difference: &Difference, style: ChangeStyle, out: &m
     groups.sort_by_key(|group| Reverse(group[0].graded.risk));
     for group in &groups {
         let rating = &group[0].graded;
-        let mut labels = Vec::new();
-        if groups.len() > 1 {
-            labels.push(match rating.risk {
-                risk if rating.is_rated() => risk.name().to_owned(),
-                Risk::DataLoss => "not rated".to_owned(),
-                routine => format!("{}, assumed", routine.name()),
-            });
-        }
+        let mut reason = one_line(&rating.why).to_string();
         if difference.hunks.is_empty() {
             group.iter().for_each(|change| write_change(change, style, out));
         } else {
             // The hunks show the values, but not which setting a reason is about.
-            let settings: Vec<&str> = group
-                .iter()
-                .map(|change| &*change.at)
-                .filter(|at| !at.is_empty())
-                .collect();
-            labels.extend((!settings.is_empty()).then(|| one_line(&settings.join(", "))));
+            reason.extend(name_settings(group));
         }
-        let suffix = if labels.is_empty() {
-            String::new()
-        } else {
-            format!("  [{}]", labels.join(": "))
-        };
-        let _ = writeln!(out, "      = {}{suffix}", one_line(&rating.why));
+
+        // Square brackets are kept for the risk, as in the title. With one group, the title has already shown it.
+        if groups.len() > 1 {
+            let risk = match rating.risk {
+                risk if rating.is_rated() => risk.name().to_owned(),
+                Risk::DataLoss => "not rated".to_owned(),
+                routine => format!("{}, assumed", routine.name()),
+            };
+            let _ = write!(reason, "  [{risk}]");
+        }
+        let _ = writeln!(out, "      = {reason}");
+
         // A routine change needs no instructions, and an update by a bot has many such changes.
         let is_routine = !rating.is_rated() && rating.risk < Risk::DataLoss;
         if let Some(how) = rating.how.as_ref().filter(|_| !is_routine) {
             write_instructions(how, out);
         }
     }
+}
+
+/// The end of a reason that names its settings, such as ` (setting: job.name)`.
+fn name_settings(changes: &[&Change]) -> Option<String> {
+    let settings: Vec<&str> = changes
+        .iter()
+        .map(|change| &*change.at)
+        .filter(|at| !at.is_empty())
+        .collect();
+    let noun = match settings.len() {
+        0 => return None,
+        1 => "setting",
+        _ => "settings",
+    };
+    Some(format!(" ({noun}: {})", one_line(&settings.join(", "))))
 }
 
 /// Instructions take one line, except for the YAML of a layout, which people paste.
