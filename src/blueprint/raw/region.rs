@@ -22,7 +22,8 @@ pub struct Region {
     #[schemars(extend("examples" = [false]))]
     pub lost: bool,
     /// The share of its own clients that DNS sends to this region, in whole percent. Default: `100%`.
-    /// Its failover region gets the rest. With `0%` nothing fails over to the region, and it needs no `loadBalancer`.
+    /// Its failover region gets the rest. With `0%`, DNS sends no client to the region, even in a failover, and the
+    /// region needs no `loadBalancer`. `hagen recover plan` then promotes it only if you name it with `--to`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["100%"]))]
     pub traffic: Option<Percent>,

@@ -1,8 +1,8 @@
 //! A blueprint still names the archive of an earlier restore.
 //!
 //! # What it finds
-//! `backup.restoreGeneration`, with or without `restoreRegion` and `restoreUntil`. The last overlay of a recovery by
-//! hagen 0.3.0 has it.
+//! `backup.restoreGeneration`, with or without `restoreRegion` and `restoreUntil`. These fields make a new cluster start
+//! from the archive of an earlier generation.
 //!
 //! # Why it matters
 //! A cluster that loses its volumes starts from that archive, which lacks every write since the restore. Depending on
