@@ -1638,7 +1638,8 @@ if you have aborted that recovery, set metadata.epoch to the zone's epoch instea
   refuse claimed 4 "these names have another owner: remove them there, or delete that TXT record and pass --adopt"
   refuse blocking 4 "these records stand in the way: pass --adopt to replace them without a gap, and to save them"
   refuse foreign 4 "these foreign records change answers of $system: pass --adopt to replace them, or --keep-foreign"
-  refuse leading 4 "these records still lead to $region: apply this output first, and change foreign records by hand"
+  refuse leading 4 "these records or checks still lead to $region: if you or another tool made them, \
+change them by hand; if an earlier output made them, run apply.sh without --prune"
   refuse switched 8 "this may be an emergency switch, so nothing was changed: ask who set it, then pass --reset-checks"
 }
 
