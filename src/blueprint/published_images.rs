@@ -4,7 +4,7 @@ use super::cloudnative;
 use crate::knowledge::image::ImageName;
 
 const TABLE: &str = include_str!("../plan/versions.tsv");
-const IMAGE_COLUMN: usize = 6;
+const IMAGE_COLUMN: usize = 7;
 
 /// A program whose project publishes an image that the rendered pods can run unchanged.
 #[derive(Debug, Clone, Copy)]

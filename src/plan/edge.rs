@@ -1,7 +1,7 @@
 //! Public services, their ingress and certificate, and the mesh proxies.
 
 use super::calls::kubernetes_services;
-use crate::blueprint::{Blueprint, ItemRef, Service, names, raw};
+use crate::blueprint::{Blueprint, ItemRef, Region, Service, names, raw};
 
 /// The waypoint of the namespace.
 pub(crate) const WAYPOINT: &str = "waypoint";
@@ -14,6 +14,25 @@ pub(crate) struct PublicService<'a> {
     pub service: &'a Service,
     pub route: &'a raw::Route,
     pub host: &'a str,
+}
+
+impl PublicService<'_> {
+    /// The hosts of its route in a region: the public one, and the region's own, which DNS leads to and health checks
+    /// ask (F-DN-14). The aliases follow.
+    pub(crate) fn host_names(&self, blueprint: &Blueprint, region: &Region) -> Vec<String> {
+        let has_record = blueprint.dns_records().iter().any(|record| record.host == self.host);
+        let regional = has_record.then(|| names::regional_host(self.host, &region.name));
+        let extensions = blueprint.extensions();
+        let aliases = extensions
+            .route_aliases(&self.service.name)
+            .iter()
+            .map(ToString::to_string);
+
+        std::iter::once(self.host.to_owned())
+            .chain(regional)
+            .chain(aliases)
+            .collect()
+    }
 }
 
 /// The public services on Kubernetes.

@@ -1,9 +1,9 @@
 //! Resources that users must provide in and around a Kubernetes cluster before applying the rendered tree.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use super::edge::{effective_ingress, has_waypoint};
+use super::edge::{effective_ingress, has_waypoint, public_services};
 use super::{calls, platform};
 use crate::blueprint::raw::Ingress;
 use crate::blueprint::{Blueprint, ItemRef, Postgres, Region, Service, names, raw};
@@ -87,6 +87,7 @@ pub(super) fn collect_prerequisites(blueprint: &Blueprint) -> Vec<Prerequisite> 
         (Layer::Infrastructure, network_entries(blueprint)),
         (Layer::Infrastructure, private_endpoint_entries(blueprint)),
         (Layer::Infrastructure, public_names(blueprint).into_iter().collect()),
+        (Layer::Authority, alb_certificates(blueprint)),
         (Layer::Authority, postgres_certificates(blueprint)),
         (Layer::Authority, certificates_of_hosts(blueprint)),
         (Layer::Authority, backup_certificates(blueprint)),
@@ -221,6 +222,34 @@ fn edge_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
              the challenge to any region, and the NetworkPolicies block its solver."
         );
         all.push((path!["edge", "tls", "issuer"], kubernetes_regions(blueprint), text));
+    }
+    all
+}
+
+/// The certificates of the ALBs. An ALB can only use a certificate of its own region, so each region has an entry.
+fn alb_certificates(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
+    if effective_ingress(blueprint) != Ingress::Alb {
+        return Vec::new();
+    }
+
+    let services = public_services(blueprint);
+    let mut all = Vec::new();
+    for region in blueprint
+        .regions
+        .iter()
+        .filter(|region| platform::has_objects(blueprint, region))
+    {
+        let hosts: BTreeSet<String> = services
+            .iter()
+            .flat_map(|service| service.host_names(blueprint, region))
+            .collect();
+        let text = format!(
+            "In {}, an issued ACM certificate that covers {}. The AWS load balancer controller finds it by these \
+             names, and creates no load balancer without it.",
+            region.name,
+            Vec::from_iter(hosts).join(", ")
+        );
+        all.push((path!["edge", "ingress"], vec![region.name.clone()], text));
     }
     all
 }

@@ -69,6 +69,7 @@ pub(crate) struct SupportedVersions {
     /// The newest tested version. Empty if none was tested.
     pub tested: &'static str,
     depth: TestDepth,
+    /// Advice for the user who chooses a version.
     note: &'static str,
 }
 
@@ -97,7 +98,8 @@ fn parse_row(row: &'static str) -> Option<(OutsideProgram, SupportedVersions)> {
         oldest: without_patch(cells.next()?),
         tested: cells.next()?,
         depth: parse_variant(cells.next()?)?,
-        note: cells.next().unwrap_or_default(),
+        // The record of the tests comes first. Only the manual shows it.
+        note: cells.nth(1).unwrap_or_default(),
     };
     Some((program, versions))
 }

@@ -43,7 +43,13 @@ fn rows() -> impl Iterator<Item = Vec<&'static str>> {
         .map(|line| line.split('\t').collect())
 }
 
-fn markdown_table() -> String {
+/// The columns with the record of the tests, and with the advice for users.
+const RECORD: usize = 5;
+const ADVICE: usize = 6;
+const IMAGE: usize = 7;
+
+/// The table, with these columns as its notes.
+fn markdown_table(note_columns: &[usize]) -> String {
     let mut table = HEADER.to_owned();
     for row in rows() {
         let oldest = row[2]
@@ -54,7 +60,8 @@ fn markdown_table() -> String {
             .replace('-', "unknown");
         let tested = row[3].replace('-', "none");
         let depth = if row[4] == "schema" { " (schemas only)" } else { "" };
-        let note = row.get(5).unwrap_or(&"");
+        let cells = note_columns.iter().filter_map(|column| row.get(*column).copied());
+        let note = Vec::from_iter(cells.filter(|cell| !cell.is_empty())).join(" ");
         writeln!(table, "| {} | {oldest} | {tested}{depth} | {note} |", row[1]).unwrap();
     }
     table
@@ -65,12 +72,12 @@ fn the_manual_has_the_table() {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/versions.md");
     let text = std::fs::read_to_string(&page).unwrap();
     let (introduction, _) = text.split_once(HEADER).unwrap();
-    assert_snapshot(&page, &format!("{introduction}{}", markdown_table()));
+    assert_snapshot(&page, &format!("{introduction}{}", markdown_table(&[RECORD, ADVICE])));
 }
 
 #[test]
 fn the_manual_names_every_published_image() {
-    for image in rows().filter_map(|row| row.get(6).copied()) {
+    for image in rows().filter_map(|row| row.get(IMAGE).copied()) {
         let name = image.split('@').next().unwrap();
         assert!(include_str!("../../docs/render.md").contains(name), "{name}");
     }
@@ -92,7 +99,7 @@ fn the_lab_pins_the_tested_versions() {
 
 #[test]
 fn a_rendered_readme_lists_the_programs_that_its_system_uses() {
-    let table = markdown_table();
+    let table = markdown_table(&[ADVICE]);
     let row = |name: &str| {
         table
             .lines()
@@ -114,5 +121,6 @@ fn a_rendered_readme_lists_the_programs_that_its_system_uses() {
         let readme = shell.read("out/README.md");
         assert!(used.iter().all(|name| readme.contains(row(name))), "{readme}");
         assert!(!unused.iter().any(|name| readme.contains(row(name))), "{readme}");
+        assert!(!readme.contains(" ran."), "a record of hagen's tests: {readme}");
     }
 }

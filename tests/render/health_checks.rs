@@ -185,3 +185,33 @@ fn a_check_that_fails_everywhere_fails_the_failover() {
         shell.run(LOSE_REGION).exits(1).prints("so no client moves");
     }
 }
+
+#[test]
+fn the_readme_asks_for_the_certificate_of_each_alb() {
+    Shell::with_blueprint(BASE).render().assert_contains(
+        "out/README.md",
+        &[
+            "In us-east-1, an issued ACM certificate that covers us-east-1.www.example.com, www.example.com.",
+            "In eu-west-1, an issued ACM certificate that covers eu-west-1.www.example.com, www.example.com.",
+        ],
+    );
+}
+
+#[test]
+fn dns_is_rolled_back_through_the_blueprint_and_pruned_after_the_right_step() {
+    let shell = Shell::with_blueprint(BASE).render();
+    shell.assert_contains(
+        "out/global/dns/README.md",
+        &[
+            "Undo only the faulty change in the blueprint",
+            "!previous rendered output",
+        ],
+    );
+    shell.assert_contains(
+        "out/global/dns/apply.sh",
+        &[
+            "change them by hand; if an earlier output made them, run apply.sh without --prune",
+            "!apply this output first, and change",
+        ],
+    );
+}

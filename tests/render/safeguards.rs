@@ -149,3 +149,61 @@ fn the_authority_of_a_managed_database_is_among_the_secrets_to_create() {
             .contains("| `billing-ca` | `ca.crt` |")
     );
 }
+
+/// Patroni in two regions, and a Redis for each use in both regions.
+const TWO_REGIONS: &str = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+regions:
+  east: {role: primary, zones: [a, b, c]}
+  west: {role: secondary, zones: [d, e, f]}
+postgres:
+  main:
+    manager: patroni
+    version: 17
+    image: example.com/patroni:1
+    pool: {image: 'example.com/pgbouncer:1'}
+    storage: {size: 1Gi}
+    crossRegion: {to: [west], endpoints: {east: east.example.com, west: west.example.com}}
+redis:
+  events: {use: pubsub, topology: standalone, memory: 1Gi, storage: {size: 5Gi}}
+  jobs: {use: queue, topology: standalone, memory: 1Gi, storage: {size: 5Gi}}
+  logins: {use: sessions, topology: standalone, memory: 1Gi, storage: {size: 5Gi}}
+";
+
+#[test]
+fn the_readme_says_what_a_failover_means_for_each_use_of_redis() {
+    Shell::with_blueprint(TWO_REGIONS).render().assert_contains(
+        "out/README.md",
+        &[
+            "stays in east: jobs, logins.",
+            "Users with a session in logins must sign in again.",
+            "The jobs that wait in jobs do not run in west",
+        ],
+    );
+}
+
+#[test]
+fn the_readme_has_the_rules_for_secrets_that_users_fill_themselves() {
+    let in_secret_store = "platform: {secrets: {backend: external-secrets, store: vault}}";
+    for overlay in ["", in_secret_store] {
+        Shell::with_overlay(TWO_REGIONS, overlay).render().assert_contains(
+            "out/README.md",
+            &[
+                "must have the same value in every region that has them",
+                "`postgres-main/replication-password`",
+                "!`postgres-main/rest-password`",
+                "`postgres-main/userlist.txt` needs one line `\"USER\" \"PASSWORD\"`",
+                "`monitor` (with the password in `postgres-main/monitoring-password`)",
+            ],
+        );
+    }
+}
+
+#[test]
+fn no_readme_rolls_back_with_older_output() {
+    let shell = Shell::with_blueprint(TWO_REGIONS).render();
+    for path in shell.files("out").iter().filter(|path| path.ends_with("README.md")) {
+        shell.assert_contains(path, &["!apply the previous", "!apply the old files"]);
+    }
+}

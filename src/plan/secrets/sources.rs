@@ -110,6 +110,11 @@ impl SecretSources {
         self.keys.get(&key_reference(secret, key))
     }
 
+    /// Every key whose source hagen knows, whether or not a controller writes its Secret.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = (&SecretRef, &KeySource)> {
+        self.keys.iter()
+    }
+
     pub(crate) fn of_certificate(&self, secret: &str, key: &str) -> Option<&CertificateSource> {
         let is_certificate_key = super::TLS.iter().any(|(name, _)| *name == key);
         self.certificates.get(secret).filter(|_| is_certificate_key)

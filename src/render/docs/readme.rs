@@ -4,7 +4,7 @@
 
 use serde::Serialize;
 
-use super::secrets::{self, SecretKeyRow};
+use super::secrets::{self, SecretKeyRow, SecretRules};
 use super::steps::{self, KubernetesSteps, PromotionSteps};
 use crate::blueprint::raw;
 use crate::path;
@@ -29,6 +29,7 @@ struct RootReadme<'a> {
     prerequisites: Vec<String>,
     versions: Vec<&'static SupportedVersions>,
     secrets: Vec<SecretKeyRow>,
+    secret_rules: SecretRules,
     /// Whether the Secrets differ from region to region.
     differ: bool,
     /// Whether a data store on Kubernetes waits for people after a change.
@@ -115,6 +116,7 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
         versions: version_rows(plan, jobs),
         differ: secrets.iter().any(|key| !key.is_needed_everywhere()),
         secrets,
+        secret_rules: SecretRules::new(plan),
         by_hand: regions
             .iter()
             .filter_map(|region| region.kubernetes.as_ref())

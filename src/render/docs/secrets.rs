@@ -1,10 +1,11 @@
-//! The table of the Secrets that no controller writes.
+//! The table of the Secrets that no controller writes, and the rules for values that users create themselves.
 
 use serde::Serialize;
 
+use crate::blueprint::raw::SecretRef;
 use crate::plan::Plan;
 use crate::plan::required_secrets::required_secrets;
-use crate::plan::secrets::{KeySupply, SecretSources, input_variable};
+use crate::plan::secrets::{KeySource, KeySupply, SecretSources, input_variable};
 
 /// A key of a Secret that `secrets.sh` puts into the namespace.
 #[derive(Serialize)]
@@ -60,4 +61,59 @@ const fn describe_supply(supply: KeySupply) -> &'static str {
         KeySupply::Hosts => "the hosts (pass --hosts), or you",
         KeySupply::OnRequest | KeySupply::Provided => "you",
     }
+}
+
+/// What `secrets.sh` ensures, and what users must ensure if they fill the Secrets or a secret store themselves.
+#[derive(Serialize, Default)]
+pub(super) struct SecretRules {
+    /// The keys that must have the same value in all regions, as `SECRET/KEY`.
+    shared_keys: Vec<String>,
+    user_lists: Vec<PoolUserList>,
+}
+
+/// The `userlist.txt` of a PgBouncer.
+#[derive(Serialize)]
+struct PoolUserList {
+    key: String,
+    users: Vec<PoolUser>,
+}
+
+#[derive(Serialize)]
+struct PoolUser {
+    name: String,
+    password_key: String,
+}
+
+impl SecretRules {
+    pub(super) fn new(plan: &Plan<'_>) -> Self {
+        let has_several_clusters = plan.regions.iter().filter(|region| region.on_kubernetes).count() > 1;
+        let sources = SecretSources::new(plan.blueprint);
+
+        let mut rules = Self::default();
+        for (reference, source) in sources.keys() {
+            match source {
+                KeySource::Random(value) if value.is_shared && has_several_clusters => {
+                    rules.shared_keys.push(key_name(reference));
+                }
+                KeySource::PoolUsers(users) => rules.user_lists.push(PoolUserList {
+                    key: key_name(reference),
+                    users: users.iter().map(pool_user).collect(),
+                }),
+                KeySource::Random(_) | KeySource::RoleName { .. } | KeySource::RedisUsers { .. } | KeySource::Hosts => {
+                }
+            }
+        }
+        rules
+    }
+}
+
+fn pool_user((name, password): &(String, SecretRef)) -> PoolUser {
+    PoolUser {
+        name: name.clone(),
+        password_key: key_name(password),
+    }
+}
+
+fn key_name(reference: &SecretRef) -> String {
+    format!("{}/{}", reference.secret, reference.key)
 }

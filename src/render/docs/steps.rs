@@ -77,6 +77,10 @@ pub(super) struct PromotionSteps {
     backup: bool,
     /// The Redis clusters of both regions whose keys stay behind.
     left_behind: Vec<String>,
+    /// Those of `left_behind` that contain sessions.
+    lost_sessions: Vec<String>,
+    /// Those of `left_behind` that contain pending jobs.
+    lost_queues: Vec<String>,
 }
 
 struct RegionCommands<'a> {
@@ -379,6 +383,18 @@ fn redis_roll_command(region: &Region, redis: &Redis) -> String {
     format!("sh {}/redis/{}/roll.sh", region.name, redis.name)
 }
 
+/// The names of the Redis deployments with this use that run in both regions without replication between them.
+fn unreplicated_redis(blueprint: &Blueprint, primary: &Region, standby: &Region, usage: raw::Usage) -> Vec<String> {
+    let runs_in_both = |redis: &&Redis| redis.in_region(primary) && redis.in_region(standby);
+    blueprint
+        .redis
+        .iter()
+        .filter(runs_in_both)
+        .filter(|redis| redis.spec.usage == usage && !redis.spec.is_replicated())
+        .map(|redis| redis.name.clone())
+        .collect()
+}
+
 /// Each standby cluster with what its promotion takes.
 pub(super) fn promotion_steps(blueprint: &Blueprint) -> Vec<PromotionSteps> {
     let mut all = Vec::new();
@@ -391,8 +407,10 @@ pub(super) fn promotion_steps(blueprint: &Blueprint) -> Vec<PromotionSteps> {
             .iter()
             .filter(|r| cluster.role(r) == Some(PostgresRole::Standby))
         {
-            let both = |redis: &&Redis| redis.in_region(primary) && redis.in_region(region);
-            let kept = |redis: &&Redis| redis.spec.usage != raw::Usage::Cache && !redis.spec.is_replicated();
+            let lost_sessions = unreplicated_redis(blueprint, primary, region, raw::Usage::Sessions);
+            let lost_queues = unreplicated_redis(blueprint, primary, region, raw::Usage::Queue);
+            let mut left_behind = [lost_sessions.as_slice(), lost_queues.as_slice()].concat();
+            left_behind.sort_unstable();
             all.push(PromotionSteps {
                 cluster: cluster.name.clone(),
                 region: region.name.clone(),
@@ -407,13 +425,9 @@ pub(super) fn promotion_steps(blueprint: &Blueprint) -> Vec<PromotionSteps> {
                 old_endpoint: cluster.endpoint(&primary.name),
                 new_endpoint: cluster.endpoint(&region.name),
                 backup: cluster.spec.backup.is_some(),
-                left_behind: blueprint
-                    .redis
-                    .iter()
-                    .filter(both)
-                    .filter(kept)
-                    .map(|r| r.name.clone())
-                    .collect(),
+                left_behind,
+                lost_sessions,
+                lost_queues,
             });
         }
     }

@@ -11,7 +11,7 @@ use super::mesh::{self, Proxy};
 use super::rate_limits;
 use super::traffic::{self, NetworkRule};
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Blueprint, Region, names, raw};
+use crate::blueprint::{Blueprint, Region, raw};
 use crate::path;
 use crate::plan::calls;
 use crate::plan::edge::{PublicService, certificate_secret, public_services};
@@ -225,22 +225,10 @@ struct RouteHost {
     listener: String,
 }
 
-/// The hosts of a route in a region: the public one, and the region's own, which DNS leads to and health checks ask
-/// (F-DN-14). The aliases follow.
 fn route_hosts(blueprint: &Blueprint, region: &Region, public: &PublicService<'_>) -> Vec<RouteHost> {
-    let host = public.host;
-    let aliases = blueprint
-        .extensions()
-        .route_aliases(&public.service.name)
-        .iter()
-        .map(ToString::to_string);
-    let records = blueprint.dns_records();
-    let own = records
-        .iter()
-        .any(|record| record.host == host)
-        .then(|| names::regional_host(host, &region.name));
-    let hosts = std::iter::once(host.to_owned()).chain(own).chain(aliases);
-    hosts
+    public
+        .host_names(blueprint, region)
+        .into_iter()
         .map(|host| RouteHost {
             listener: listener_name(&host),
             host,
