@@ -23,7 +23,7 @@ EMPTY = {
     "pg_replication_slot_wal_status": ("wal_status", "only a slot that is about to be lost has these values"),
 }
 
-PAGE = pathlib.Path(__file__).resolve().parents[4] / "docs/monitoring.md"
+PAGE = pathlib.Path(__file__).resolve().parents[4] / "tests/conformance/alerts-live.md"
 SEPARATOR = "|---|---|\n"
 # Scrapes and evaluations are late by so many seconds when two cores run all of this.
 BUSY = 2
