@@ -60,6 +60,7 @@ pub(crate) fn bootstrap_section(inputs: &DcsInputs<'_>) -> Value {
     dcs.insert("failsafe_mode".into(), failover.failsafe.into());
     // A member on another timeline is not a candidate.
     dcs.insert("check_timeline".into(), true.into());
+    // All `synchronous_*` keys are always written, so that a change of the mode leaves no former value in effect.
     match spec.replication {
         Replication::Asynchronous => dcs.insert("synchronous_mode".into(), false.into()),
         Replication::Synchronous | Replication::SynchronousStrict => dcs.insert("synchronous_mode".into(), true.into()),
@@ -184,6 +185,7 @@ pub(crate) fn server_parameters(inputs: &DcsInputs<'_>) -> Map<String, Value> {
     set("log_lock_waits", "on".into());
     set("log_checkpoints", "on".into());
     if spec.version >= 14 {
+        // Ends a query whose client is gone.
         set("client_connection_check_interval", "10s".into());
     }
     if let Some(directory) = &inputs.certificates {

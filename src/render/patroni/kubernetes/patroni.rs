@@ -156,6 +156,7 @@ fn postgresql_section(site: &PatroniPodSite<'_>) -> Value {
         "bin_dir": site.bin_dir(),
         // Beside the sockets, not below /tmp (R-PG-23).
         "pgpass": format!("{SOCKET_DIR}/.pgpass"),
+        // Through the socket, no rule for addresses in `pg_hba` can lock Patroni out.
         "use_unix_socket": true,
         "use_unix_socket_repl": true,
         "authentication": {
