@@ -120,7 +120,7 @@ pub(crate) fn evaluation_failed(error: &RegoEngineError, place: Place, subject: 
         None => format!("{subject} cannot be evaluated: {}", error.text),
     };
     let fix = match unknown {
-        Some(_) => "docs/policies.md lists the OPA functions that hagen omits, and why",
+        Some(_) => "docs/policies.md lists the OPA functions that hagen omits",
         None => "fix the policy; `hagen policy test` runs its tests",
     };
     Diagnostic::error(FAILED, place, title).fix(fix)

@@ -51,7 +51,7 @@ struct Summary {
 
 #[derive(Serialize, JsonSchema)]
 struct UnjudgedInput<'a> {
-    /// The class of the gap, such as `kind`, `chart`, `release` or `patch`. docs/check.md lists them.
+    /// The class of the gap, such as `kind`, `chart`, `release` or `patch`. docs/gitops.md lists them.
     reason: &'a str,
     /// A short description.
     title: String,

@@ -615,7 +615,10 @@ fn a_revision_that_cannot_be_compared_with_says_what_to_do() {
 /// The page for teams that begin: its commands run, in their order, and its baseline is what is written.
 #[test]
 fn the_page_for_those_who_begin_is_true() {
-    let page = include_str!("../../docs/adopting.md");
+    // The later sections need a `.hagen.yaml`.
+    let (page, _) = include_str!("../../docs/pull-requests.md")
+        .split_once("## Other CI systems")
+        .unwrap();
     let shell = repository();
     git(&shell, "branch origin/main");
     let commands: Vec<&str> = page

@@ -91,7 +91,6 @@ impl Shell {
         std::fs::read_to_string(self.directory.path().join(name)).unwrap()
     }
 
-    /// The directory.
     /// Asserts that a file has these texts, and lacks those that begin with `!`. Runs of white space count as one.
     pub fn assert_contains(&self, file: &str, texts: &[&str]) {
         let all = self.read(file).split_whitespace().collect::<Vec<_>>().join(" ");

@@ -81,7 +81,7 @@ pub struct Check {
     /// The maximum size of `--format markdown`. The table comes first, then as many details as fit. GitHub accepts 65536.
     #[arg(long, value_name = "BYTES", default_value_t = LIMIT, value_parser = parse_limit)]
     pub limit: usize,
-    /// Fail only on findings that are not in this file. Create it with `--write-baseline`; see docs/adopting.md.
+    /// Fail only on findings that are not in this file. Create it with `--write-baseline`; see docs/pull-requests.md.
     #[arg(long, value_name = "FILE", help_heading = "Existing findings")]
     pub baseline: Option<PathBuf>,
     /// Write all findings without a waiver to the `--baseline` file. Lines about inputs that this run does not check are kept.

@@ -6,7 +6,7 @@ from on_call import expect
 from postgres import wait
 from regions import PATIENCE, POSTGRES, SERVICE, SYSTEM
 
-# Three times the longest failover that docs/recovery-times.md lists for this operator.
+# Three times the longest failover after a crash that docs/recovery-times.md lists for this operator.
 SILENCE = 105
 
 
