@@ -3,15 +3,15 @@
 # Everything that is quick: format, lints, documentation, dependencies, tests, generated files.
 ready:
     .ci/quick
-    cargo test
+    HAGEN_SWEEP=all cargo test
 
 # The tests in tests/ whose names contain one of these words. It leaves out the unit tests, which need a build of their own.
 one +names:
-    cargo test --test hagen -- {{names}}
+    HAGEN_SWEEP=all cargo test --test hagen -- {{names}}
 
 # The tests, then the real programs on what hagen renders.
 test:
-    cargo test
+    HAGEN_SWEEP=all cargo test
     ./tests/run
 
 # The manual as a site, in target/site. It fails on a broken link. Only the first run needs a network.

@@ -71,6 +71,9 @@ pub mod report;
 pub mod rules;
 pub mod scan;
 pub mod state;
+#[cfg(test)]
+#[path = "../tests/support/sweep.rs"]
+mod sweep;
 mod verdict;
 pub mod verify;
 pub mod write;

@@ -9,8 +9,10 @@ use hagen::render::{ArtifactSet, Engine, Selection, render};
 
 mod objects;
 mod shell;
+mod sweep;
 
 pub use shell::{RunResult, Shell, hagen_command};
+pub(crate) use sweep::{is_full_sweep, sample};
 
 /// Whether to rewrite the expected files. In CI that would make every comparison pass.
 pub fn is_blessing() -> bool {
