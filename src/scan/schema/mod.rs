@@ -1,5 +1,5 @@
-//! A validator for the subset of JSON Schema that the files in `schemas/` use. Definitions are compiled on first use,
-//! because a run needs few of them.
+//! A validator for the subset of JSON Schema that the files in `schemas/` use. Definitions are parsed and compiled on
+//! first use, because a run needs few of them.
 //!
 //! CEL rules and formats other than integer ranges are deliberately ignored; real servers check those in
 //! `tests/conformance`.
@@ -11,7 +11,7 @@ mod validate;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{LazyLock, OnceLock};
 
-use serde_json::{Map, Value as Json};
+use serde_json::Value as Json;
 
 use compile::{CompiledSchema, compile_schema};
 pub(crate) use validate::{Breach, FieldHint, InputValue, SchemaInput, Violation};
@@ -24,30 +24,55 @@ const FILES: &str = include_str!("../../../schemas/files.json");
 pub(crate) static KUBERNETES_SCHEMAS: LazyLock<Schemas> = LazyLock::new(|| Schemas::parse(KUBERNETES));
 pub(crate) static FILE_SCHEMAS: LazyLock<Schemas> = LazyLock::new(|| Schemas::parse(FILES));
 
+/// The line after which a file of schemas has one definition on each line.
+const DEFINITIONS_START: &str = ",\n\"$defs\":{\n";
+
 /// A file of schemas.
 pub(crate) struct Schemas {
     kinds: BTreeMap<String, String>,
-    definitions: HashMap<String, (Json, OnceLock<CompiledSchema>)>,
+    definitions: HashMap<&'static str, SchemaDefinition>,
+}
+
+/// An entry of `$defs`. Parsing all entries at the start would take a quarter of the time of a short command.
+struct SchemaDefinition {
+    text: &'static str,
+    json: OnceLock<Json>,
+    compiled: OnceLock<CompiledSchema>,
+}
+
+impl SchemaDefinition {
+    /// Splits a line of the form `"NAME":SCHEMA,`. The line that closes the file gives `None`.
+    fn from_line(line: &'static str) -> Option<(&'static str, Self)> {
+        let (name, text) = line.strip_prefix('"')?.split_once("\":")?;
+        let definition = Self {
+            text: text.trim_end_matches(','),
+            json: OnceLock::new(),
+            compiled: OnceLock::new(),
+        };
+        Some((name, definition))
+    }
+
+    fn json(&self) -> &Json {
+        self.json.get_or_init(|| self.text.parse().unwrap_or_default())
+    }
 }
 
 impl Schemas {
-    /// Invalid JSON yields no schemas; tests ensure that the embedded files are valid.
-    fn parse(text: &str) -> Self {
-        let mut file: Json = serde_json::from_str(text).unwrap_or_default();
-        let mut part = |name: &str| match file.get_mut(name).map(Json::take) {
-            Some(Json::Object(map)) => map,
-            _ => Map::new(),
-        };
-        let kinds = part("kinds").into_iter().filter_map(|(kind, target)| {
-            let name = target.as_str()?.strip_prefix("#/$defs/")?.to_owned();
-            Some((kind, name))
+    /// Invalid JSON or another layout yields no schemas; a test ensures that the embedded files are read whole.
+    fn parse(text: &'static str) -> Self {
+        let (header, lines) = text.split_once(DEFINITIONS_START).unwrap_or_default();
+        let header: Json = format!("{header}}}").parse().unwrap_or_default();
+
+        let targets = header["kinds"].as_object().into_iter().flatten();
+        let kinds = targets.filter_map(|(kind, target)| {
+            let name = target.as_str()?.strip_prefix("#/$defs/")?;
+            Some((kind.clone(), name.to_owned()))
         });
-        let kinds = kinds.collect();
-        let definitions = part("$defs")
-            .into_iter()
-            .map(|(name, schema)| (name, (schema, OnceLock::new())))
-            .collect();
-        Self { kinds, definitions }
+
+        Self {
+            kinds: kinds.collect(),
+            definitions: lines.lines().filter_map(SchemaDefinition::from_line).collect(),
+        }
     }
 
     /// The names of the kinds.
@@ -74,21 +99,25 @@ impl Schemas {
     pub(crate) fn has_field(&self, definition: &str, key: &str) -> bool {
         self.definitions
             .get(definition)
-            .is_some_and(|(schema, _)| schema["properties"].get(key).is_some())
+            .is_some_and(|definition| definition.json()["properties"].get(key).is_some())
     }
 
     /// Writes the defaults of a kind into a value where nothing is written, as the API server does for custom
     /// resources.
     pub(crate) fn fill_defaults(&self, kind: &str, value: &mut Json) {
-        if let Some((schema, _)) = self.kinds.get(kind).and_then(|name| self.definitions.get(name)) {
-            self.fill_in(schema, value);
+        if let Some(definition) = self
+            .kinds
+            .get(kind)
+            .and_then(|name| self.definitions.get(name.as_str()))
+        {
+            self.fill_in(definition.json(), value);
         }
     }
 
     /// The schema that another one refers to.
     fn resolve_ref(&self, schema: &Json) -> Option<&Json> {
         let name = schema.get("$ref")?.as_str()?.strip_prefix("#/$defs/")?;
-        self.definitions.get(name).map(|(schema, _)| schema)
+        self.definitions.get(name).map(SchemaDefinition::json)
     }
 
     fn fill_in(&self, schema: &Json, value: &mut Json) {
@@ -125,7 +154,28 @@ impl Schemas {
     }
 
     fn definition(&self, name: &str) -> Option<&CompiledSchema> {
-        let (json, compiled) = self.definitions.get(name)?;
-        Some(compiled.get_or_init(|| compile_schema(json)))
+        let definition = self.definitions.get(name)?;
+        Some(definition.compiled.get_or_init(|| compile_schema(definition.json())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A definition that is split over two lines would be read as null, which accepts every value.
+    #[test]
+    fn the_lines_of_each_file_give_all_of_its_definitions() {
+        for text in [KUBERNETES, FILES] {
+            let whole: Json = text.parse().unwrap();
+            let schemas = Schemas::parse(text);
+            let definitions = whole["$defs"].as_object().unwrap();
+
+            assert_eq!(schemas.kinds.len(), whole["kinds"].as_object().unwrap().len());
+            assert_eq!(schemas.definitions.len(), definitions.len());
+            for (name, expected) in definitions {
+                assert_eq!(schemas.definitions[name.as_str()].json(), expected, "{name}");
+            }
+        }
     }
 }
