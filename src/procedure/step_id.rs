@@ -1,7 +1,9 @@
 //! Identifiers of recovery steps. Plans, journals and `assessment.constants` store their text, so it never changes.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Deref;
+use std::sync::LazyLock;
 
 use serde::{Deserialize, Serialize};
 
@@ -187,15 +189,17 @@ step_kinds! {
 impl StepKind {
     /// Finds the kind of a stored id. The longest name wins, because `dns.out` also begins with `dns`.
     pub(crate) fn from_id(id: &str) -> Option<Self> {
-        let is_prefix = |kind: &Self| {
-            id.strip_prefix(kind.name())
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
-        };
-        Self::ALL
-            .iter()
-            .copied()
-            .filter(is_prefix)
-            .max_by_key(|kind| kind.name().len())
+        // Every search among the steps calls this function, so it must not compare the id with each name.
+        static KINDS_BY_NAME: LazyLock<BTreeMap<&str, StepKind>> =
+            LazyLock::new(|| StepKind::ALL.iter().map(|kind| (kind.name(), *kind)).collect());
+
+        let mut name = id;
+        loop {
+            if let Some(kind) = KINDS_BY_NAME.get(name) {
+                return Some(*kind);
+            }
+            (name, _) = name.rsplit_once('.')?;
+        }
     }
 
     /// The id of this step for one store, region or share of the traffic.
