@@ -1,4 +1,7 @@
 //! The move from Patroni: how the new Cluster reaches the old one, and the script that moves the database.
+//!
+//! The move is logical, because CloudNativePG advises against physical replication from a cluster that it did not
+//! create.
 
 use serde::Serialize;
 use serde_json::{Value, json};
