@@ -240,6 +240,7 @@ mod tests {
         let mut all = Vec::new();
         collect_paths(&SCHEMA, &[], &mut all);
         assert!(all.len() > 300, "{}", all.len());
+        let all = crate::sweep::sample(all, 8);
         let dependent = dependent_suggestions();
         let refused = |path: &Vec<String>| {
             let schema = path

@@ -12,6 +12,7 @@ use crate::document::{Source, yaml};
 use crate::loading;
 use crate::render::{ArtifactKind, ArtifactSet, Engine, Selection, render};
 use crate::state::{Deployed, Dump, State};
+use crate::sweep::sample;
 
 static ENGINE: LazyLock<Engine> = LazyLock::new(|| Engine::embedded().unwrap());
 
@@ -33,6 +34,8 @@ fn find_blueprints(directory: &Path) -> Vec<PathBuf> {
             found.push(path);
         }
     }
+    // The order of a directory differs between file systems, and the sample must not.
+    found.sort();
     found
 }
 
@@ -204,7 +207,8 @@ fn every_stage_of_every_blueprint_is_valid() {
         }
     };
     let fails = |path: &&PathBuf| std::panic::catch_unwind(|| check(path)).is_err();
-    assert_eq!(paths.iter().filter(fails).collect::<Vec<_>>(), Vec::<&PathBuf>::new());
+    let sampled = sample(paths, 8);
+    assert_eq!(sampled.iter().filter(fails).collect::<Vec<_>>(), Vec::<&PathBuf>::new());
 }
 
 #[test]
@@ -347,7 +351,7 @@ fn the_policy_needs_an_epoch_and_a_kubernetes_that_has_policies() {
 
 #[test]
 fn stages_of_every_shape_render() {
-    for path in [
+    let paths = [
         "examples/active-passive/blueprint.yaml",
         "examples/data-in-two-regions/blueprint.yaml",
         "tests/blueprints/route53/simple.yaml",
@@ -355,7 +359,8 @@ fn stages_of_every_shape_render() {
         "tests/conformance/blueprints/loopback-logical.yaml",
         "tests/conformance/blueprints/loopback-regions.yaml",
         "tests/conformance/blueprints/subscriber-kubernetes.yaml",
-    ] {
+    ];
+    for path in sample(paths, 4) {
         let before = base_blueprint(&read(path));
         for texts in stage_inputs(
             &read(path),

@@ -23,6 +23,7 @@ use crate::recover::saved::{FORMAT, SavedPlan};
 type Plans = BTreeMap<RecoveryGoal, SavedPlan>;
 
 const SCHEDULES: u64 = 200;
+const SAMPLED_SCHEDULES: u64 = 40;
 const START: u64 = 1_800_000_000;
 /// The seconds in which faults happen.
 const STORM: u64 = 200;
@@ -329,7 +330,12 @@ fn judge_schedules(first: u64, count: u64) -> BTreeMap<u64, Oracle> {
 fn no_schedule_promotes_against_evidence_stops_the_only_primary_or_leaves_people_stuck() {
     let setting = |name, default: u64| std::env::var(name).map_or(default, |text| text.parse().unwrap());
     let first = setting("HAGEN_SEED", 0);
-    let count = setting("HAGEN_SCHEDULES", SCHEDULES);
+    let default_count = if crate::sweep::is_full_sweep() {
+        SCHEDULES
+    } else {
+        SAMPLED_SCHEDULES
+    };
+    let count = setting("HAGEN_SCHEDULES", default_count);
     let mut outcomes = BTreeMap::<_, u64>::new();
     let mut violations = BTreeMap::<_, Vec<u64>>::new();
     for (seed, oracle) in judge_schedules(first, count) {
@@ -346,7 +352,8 @@ fn no_schedule_promotes_against_evidence_stops_the_only_primary_or_leaves_people
         violations.is_empty(),
         "HAGEN_SEED=N HAGEN_SCHEDULES=1 prints a trace: {violations:?}"
     );
-    // A runner that refuses everything violates nothing.
+    // A runner that refuses everything violates nothing. A sample is too small for the shares of the rarer outcomes.
+    assert!(count < SAMPLED_SCHEDULES || outcomes.get("recovered") >= Some(&(count / 2)));
     for (outcome, percent) in [
         ("recovered", 60),
         ("promoted after silence", 8),

@@ -10,8 +10,10 @@ use super::plans::{Operation, SimulatedPlan};
 use super::system::{FileVersion, LOST_ROWS, Protection, START, SimulatedSystem, UNAPPROVED_DELETION};
 use crate::procedure::changed::ServerObject;
 use crate::recover::saved::SavedPlan;
+use crate::sweep::is_full_sweep;
 
 const SCHEDULES: u64 = 150;
+const SAMPLED_SCHEDULES: u64 = 20;
 
 fn choose_operation(engineer: &mut Engineer, files: FileVersion, has_migrated: bool) -> Operation {
     let now = engineer.shared.lock().system.now;
@@ -151,7 +153,8 @@ fn setting(name: &str, default: u64) -> u64 {
 }
 
 fn schedule_count() -> u64 {
-    setting("HAGEN_SCHEDULES", SCHEDULES)
+    let default = if is_full_sweep() { SCHEDULES } else { SAMPLED_SCHEDULES };
+    setting("HAGEN_SCHEDULES", default)
 }
 
 type SeedsByText = BTreeMap<&'static str, Vec<u64>>;
@@ -188,7 +191,9 @@ fn no_sequence_has_two_writers_or_loses_a_row_without_an_approval() {
         "HAGEN_SEED=N HAGEN_SCHEDULES=1 prints a trace: {violations:?}"
     );
 
-    // A runner that refuses everything violates nothing.
+    // A runner that refuses everything violates nothing. A sample is too small for the shares of the rarer outcomes.
+    let served = outcomes.get("serves at the end").map_or(0, Vec::len) as u64;
+    assert!(count < SAMPLED_SCHEDULES || served >= count / 2);
     for (outcome, percent) in [
         ("serves at the end", 75),
         ("finished a later operation", 35),
