@@ -2,6 +2,9 @@
 
 use super::artifact::{ArtifactKind, Family};
 
+/// The families that have Kubernetes objects to apply.
+const OBJECT_FAMILIES: [Family; 4] = [Family::Kubernetes, Family::Patroni, Family::Redis, Family::Alerts];
+
 /// A filter on families and regions.
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
@@ -23,11 +26,17 @@ impl Selection {
 
     /// Whether a file is picked by what it is: a kustomization goes with any part that has objects of Kubernetes.
     pub fn picks_file(&self, kind: ArtifactKind, family: Family, region: Option<&str>) -> bool {
-        let of_objects = [Family::Kubernetes, Family::Patroni, Family::Redis, Family::Alerts];
         match kind {
-            ArtifactKind::Kustomization => of_objects.into_iter().any(|family| self.picks(family, region)),
+            ArtifactKind::Kustomization => OBJECT_FAMILIES.into_iter().any(|family| self.picks(family, region)),
             _ => self.picks(family, region),
         }
+    }
+
+    /// Whether all Kubernetes objects of a region are picked, even if other files are not.
+    pub(crate) fn picks_all_objects(&self, region: &str) -> bool {
+        OBJECT_FAMILIES
+            .into_iter()
+            .all(|family| self.picks(family, Some(region)))
     }
 
     /// Whether something may be left out.

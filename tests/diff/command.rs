@@ -44,6 +44,27 @@ fn what_is_as_rendered_is_no_difference() {
 }
 
 #[test]
+fn a_leftover_is_found_unless_the_selection_leaves_out_some_objects() {
+    const NOTE: &str = "does not look for leftover objects";
+    let shell = rendered_minimal();
+    write_dump(&shell, "dump.yaml", |text| text);
+    shell.edit("blueprint.yaml", "  api:", "  web:");
+
+    for flags in [
+        "--skip docs",
+        "--skip dns,terraform",
+        "--only kubernetes,patroni,redis,alerts",
+    ] {
+        let result = shell.run(&format!("diff blueprint.yaml --against dump.yaml --verbose {flags}"));
+        result.exits(1).prints("Deployment minimal/api").lacks(NOTE);
+    }
+    for flags in ["--skip redis", "--only kubernetes"] {
+        let result = shell.run(&format!("diff blueprint.yaml --against dump.yaml --verbose {flags}"));
+        result.exits(1).prints(NOTE).lacks("Deployment minimal/api");
+    }
+}
+
+#[test]
 fn a_change_is_named_with_its_risk_its_reason_and_the_line_that_it_comes_from() {
     let shell = rendered_minimal();
     let of_service = |text: &str| text.contains("\nkind: Deployment\n") && text.contains("component: service\n");

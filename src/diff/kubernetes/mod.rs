@@ -207,9 +207,16 @@ pub(crate) fn compare_region(
             kinds.join(" and no ")
         ));
     }
-    // With a part of the output only, what is not rendered may be of the other parts.
-    all.differences
-        .extend(sides.compare_unrendered(selection.only.is_empty() && selection.skip.is_empty()));
+
+    // If the selection leaves out some objects, a deployed object that is not rendered may be one of those.
+    let finds_leftovers = selection.picks_all_objects(region);
+    all.differences.extend(sides.compare_unrendered(finds_leftovers));
+    if !finds_leftovers {
+        all.unknown.push(format!(
+            "in {region}, hagen does not look for leftover objects, because `--only` or `--skip` leaves out some \
+             Kubernetes objects"
+        ));
+    }
     Ok(all)
 }
 
