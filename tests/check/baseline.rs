@@ -3,7 +3,8 @@
 
 use serde_json::Value;
 
-use crate::support::{RunResult, Shell, small_base};
+use super::TINY;
+use crate::support::{RunResult, Shell};
 
 const CHECK: &str = "check --files k8s --baseline old.txt";
 
@@ -387,7 +388,7 @@ fn formats_for_programs_name_what_was_there_before_and_mark_it() {
 fn a_blueprint_has_a_baseline_too_and_may_share_it_with_files() {
     let shell = outdated_ingresses();
     let over = "apiVersion: hagen.dev/v1\nkind: Overlay\nredis:\n  sessions:\n    eviction: allkeys-lru\n";
-    shell.write("b/base.yaml", &small_base());
+    shell.write("b/base.yaml", TINY);
     shell.write("b/over.yaml", over);
     shell.run("check b").exits(1);
     shell.run("check b --baseline old.txt --write-baseline").exits(0);
@@ -559,7 +560,7 @@ fn what_others_did_since_is_not_the_changes() {
 #[test]
 fn a_blueprint_is_held_against_its_revision_too() {
     let shell = Shell::new();
-    shell.write("b/base.yaml", &small_base());
+    shell.write("b/base.yaml", TINY);
     let over = "apiVersion: hagen.dev/v1\nkind: Overlay\nredis:\n  sessions:\n    eviction: allkeys-lru\n";
     shell.write("b/over.yaml", over);
     git(&shell, "init --quiet");

@@ -1,12 +1,13 @@
 //! `hagen check` as CI and people meet it: what fails, who decided so, what is accepted until when, and what is
 //! printed.
 
-use crate::support::{Shell, small_base};
+use super::TINY;
+use crate::support::{Shell, sample};
 
 /// A blueprint with one finding that is a warning (K8012) and one that is an error (RD008), and a policy.
 fn with_policy(policy: &str) -> Shell {
     let shell = Shell::new();
-    shell.write("base.yaml", &small_base());
+    shell.write("base.yaml", TINY);
     let policy = if policy.is_empty() {
         String::new()
     } else {
@@ -39,7 +40,7 @@ fn what_fails_is_decided_by_the_level_the_policy_and_the_flags_in_this_order() {
         printed.contains("over.yaml:5:22") && printed.contains("base.yaml:"),
         "{printed}"
     );
-    for (policy, flags, status) in [
+    let cases = [
         ("", "--level RD008=warning", 0),
         ("", "--level RD008=warning --fail-on warning", 1),
         ("", "--level redis=off --fail-on warning", 1),
@@ -51,7 +52,8 @@ fn what_fails_is_decided_by_the_level_the_policy_and_the_flags_in_this_order() {
         ("  levels: {RD008: info}\n", "--level RD008=error", 1),
         ("  failOn: warning\n  levels: {RD008: off}\n", "", 1),
         ("  failOn: warning\n  levels: {RD008: info}\n", "--fail-on error", 0),
-    ] {
+    ];
+    for (policy, flags, status) in sample(cases, 3) {
         shell_of(policy).run(&format!("{CHECK} {flags}")).exits(status);
     }
     let printed = shell_of("  levels: {K8012: error}\n").run(CHECK).exits(1).err;
@@ -486,24 +488,26 @@ fn nothing_is_found_in_what_is_shipped_that_nobody_answers_for() {
             .map(|entry| entry.unwrap().path())
     };
     let examples = of("examples").map(|directory| directory.join("blueprint.yaml"));
-    let mut looked = 0;
-    for file in of("blueprints")
-        .chain(examples)
-        .filter(|file| file.extension().is_some_and(|e| e == "yaml") && file.is_file())
-    {
+    let mut files = Vec::from_iter(of("blueprints").chain(examples));
+    files.retain(|file| file.extension().is_some_and(|e| e == "yaml") && file.is_file());
+    files.sort();
+    assert!(files.len() >= 6, "{files:?}");
+    // From the end, because the first blueprint is by far the largest.
+    for file in sample(files.iter().rev(), 4) {
         Shell::new()
             .run(&format!("check --fail-on warning --now 2027-01-15 {}", file.display()))
             .exits(0);
-        looked += 1;
     }
-    assert!(looked >= 6, "{looked}");
 }
 
 /// Faults in the output of a custom template are reported at the blueprint.
 #[test]
 fn the_rules_look_at_what_is_rendered_and_point_at_the_blueprint() {
     let shell = with_policy("");
-    shell.write("base.yaml", include_str!("../rules/base.yaml"));
+    shell.write(
+        "base.yaml",
+        include_str!("../conformance/blueprints/patroni-minimal.yaml"),
+    );
     let template = include_str!("../../templates/patroni/kubernetes/pool.yaml.tera");
     let without = template.replace("  unhealthyPodEvictionPolicy: AlwaysAllow\n", "");
     assert_ne!(without, template);
@@ -523,13 +527,15 @@ fn the_rules_look_at_what_is_rendered_and_point_at_the_blueprint() {
     );
     let human = shell.run(check).exits(1).err;
     let shows = [
-        "found in the rendered file eu-west-1/kubernetes/postgres-main-pool.yaml:",
+        "found in the rendered file home/kubernetes/postgres-main-pool.yaml:",
         "`templates/patroni/kubernetes/pool.yaml.tera`",
     ];
     assert!(shows.iter().all(|words| human.contains(words)), "{human}");
     // A waiver of the part that it comes from holds for it.
     let waiver = "{rule: K8009, at: postgres.main, reason: once, owner: web, until: 2027-06-30}";
-    let overlay = format!("apiVersion: hagen.dev/v1\nkind: Overlay\npolicy: {{waive: [{waiver}]}}\n");
+    // The list replaces the blueprint's own waiver of BK025.
+    let overlay =
+        format!("apiVersion: hagen.dev/v1\nkind: Overlay\npolicy: {{waive: [{waiver}], levels: {{BK025: off}}}}\n");
     shell.write("waive.yaml", &overlay);
     let printed = shell
         .run(&check.replace("base.yaml", "base.yaml waive.yaml"))

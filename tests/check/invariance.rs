@@ -9,7 +9,7 @@ use std::process::Stdio;
 use serde_json::Value;
 
 use super::recall::{Files, faults, healthy_system};
-use crate::support::{RunResult, Shell};
+use crate::support::{RunResult, Shell, sample};
 
 const ROUNDS: usize = 4;
 const FAULTS_PER_ROUND: usize = 25;
@@ -169,7 +169,7 @@ fn difference(way: &str, expected: &[String], found: &[String]) -> Option<String
 fn a_system_gets_the_same_findings_in_every_way() {
     let mut random = Random::from_environment();
     let mut differences = Vec::new();
-    for round in 0..ROUNDS {
+    for round in sample(0..ROUNDS, ROUNDS) {
         let files = random.faulty_system();
         let checkout = Checkout::new(&files);
         let expected = checkout.check("--files .");
@@ -225,7 +225,7 @@ fn a_pipe_gets_the_findings_of_its_files() {
             &checkout.check_piped(text),
         )
     };
-    let mut differences: Vec<String> = others.iter().filter_map(compare).collect();
+    let mut differences: Vec<String> = sample(&others, 3).into_iter().filter_map(compare).collect();
     let checkout = Checkout::new(&manifests);
     let stream = manifests.into_values().collect::<Vec<_>>().join("---\n");
     differences.extend(difference(

@@ -45,3 +45,6 @@ mod third_party;
 mod variables;
 mod wiring;
 mod workloads;
+
+/// A blueprint without findings, for the tests of the command that need only `services.api` and `redis.sessions`.
+const TINY: &str = include_str!("tiny.yaml");

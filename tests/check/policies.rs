@@ -3,14 +3,22 @@
 
 use std::path::Path;
 
-use crate::support::{RunResult, Shell, small_base};
+use crate::support::{RunResult, Shell};
 
 const CHECK: &str = "check base.yaml --policy policy --now 2027-01-15";
+
+/// The rules' base up to the probes of its service, so with both regions and the same line numbers, but no datastore.
+fn base() -> String {
+    let (start, _) = include_str!("../rules/base.yaml").split_once("    metrics:").unwrap();
+    let rest = "operations: {drills: {region-failover: quarterly}}\n\
+                assessment: {constants: {notice: {worst: 10m, basis: guess, date: 2026-12-01}}}\n";
+    format!("{start}{rest}")
+}
 
 /// A blueprint in which hagen's own rules find nothing, beside policies.
 fn with_policies(policies: &[(&str, &str)]) -> Shell {
     let shell = Shell::new();
-    shell.write("base.yaml", &small_base());
+    shell.write("base.yaml", &base());
     for (name, text) in policies {
         shell.write(&format!("policy/{name}"), text);
     }
@@ -249,10 +257,9 @@ fn levels_and_waivers_hold_for_rules_in_rego() {
         "{wrong}"
     );
     // As a comment on the line.
-    let base = include_str!("../rules/base.yaml");
     let mark = "replicas: {min: 3, max: 9}  # hagen: waive rego.hagen.services.deny_warm reason=\"x\" owner=y \
                 until=2027-02-01";
-    shell.write("base.yaml", &base.replace("replicas: {min: 3, max: 9}", mark));
+    shell.write("base.yaml", &base().replace("replicas: {min: 3, max: 9}", mark));
     assert!(shell.run(CHECK).exits(0).err.contains("1 waived"));
 }
 

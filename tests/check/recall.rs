@@ -11,7 +11,7 @@ use hagen::diagnostics::{Diagnostic, Place};
 use hagen::rules::{self, Check};
 use hagen::scan::FileSet;
 
-use crate::support::{RunResult, fixture, hagen_command};
+use crate::support::{RunResult, fixture, hagen_command, sample};
 
 /// Texts by relative path.
 pub type Files = BTreeMap<String, String>;
@@ -164,6 +164,9 @@ fn each_planted_fault_is_found() {
     let mut faults = faults();
     faults.retain(|fault| fault.origin.starts_with(&only) || fault.rule.starts_with(&only));
     assert!(!faults.is_empty(), "no fault matches `{only}`");
+    if only.is_empty() {
+        faults = sample(faults, 15);
+    }
     let describe = |fault: &Fault| {
         fault
             .verify(&system)

@@ -1,6 +1,7 @@
 //! Reports of what somebody hostile wrote, and the files that reports and `--fix` must leave alone.
 
-use crate::support::{Shell, small_base};
+use super::TINY;
+use crate::support::Shell;
 
 const CHECK: &str = "check b --now 2027-01-15";
 /// A file's name that would be lines of its own.
@@ -15,7 +16,7 @@ fn is_command(line: &str) -> bool {
 /// A directory with a base and an overlay with two findings that can be mended (K8012, RD008), of some name.
 fn with_faulty_overlay(name: &str) -> Shell {
     let shell = Shell::new();
-    shell.write("b/base.yaml", &small_base());
+    shell.write("b/base.yaml", TINY);
     shell.write(
         name,
         "apiVersion: hagen.dev/v1\nkind: Overlay\nservices:\n  api:\n    autoscale: {cpu: 70%}\n\

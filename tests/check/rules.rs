@@ -16,7 +16,7 @@ use hagen::render::{ArtifactKind, Engine, Selection, render};
 use hagen::rules::{self, Check, Group, HEADINGS, Rule};
 use hagen::scan::FileSet;
 
-use crate::support::{assert_snapshot, fixture, marks, shipped};
+use crate::support::{assert_snapshot, fixture, is_full_sweep, marks, sample, shipped};
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/rules")
@@ -114,7 +114,8 @@ fn expected_locations(path: &Path, id: &str) -> BTreeSet<(String, usize)> {
 fn every_rule_finds_what_its_fixtures_say_and_nothing_else() {
     let mut messages = String::new();
     let mut failures = Vec::new();
-    for rule in rules::all() {
+    let sampled = sample(rules::all(), 11);
+    for rule in &sampled {
         let directory = root().join(rule.id);
         let Ok(entries) = std::fs::read_dir(&directory) else {
             failures.push(format!("{}: no fixtures", rule.id));
@@ -154,7 +155,15 @@ fn every_rule_finds_what_its_fixtures_say_and_nothing_else() {
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
-    assert_snapshot(&root().join("messages.txt"), &messages);
+    let snapshot = root().join("messages.txt");
+    if is_full_sweep() {
+        assert_snapshot(&snapshot, &messages);
+    } else {
+        let recorded = std::fs::read_to_string(snapshot).unwrap();
+        let is_sampled = |line: &&str| sampled.iter().any(|rule| line.starts_with(rule.id));
+        let expected = Vec::from_iter(recorded.lines().filter(is_sampled));
+        assert_eq!(Vec::from_iter(messages.lines()), expected, "`just bless` rewrites them");
+    }
 }
 
 /// Applies the edits that a rule's findings offer, and asserts that the rule then offers no more.
@@ -276,7 +285,8 @@ fn the_catalogue_is_whole() {
 fn no_rule_finds_anything_in_what_is_rendered() {
     let engine = Engine::embedded().unwrap();
     let mut found = Vec::new();
-    for (name, blueprint) in shipped() {
+    // From the end, because the first blueprint is by far the largest.
+    for (name, blueprint) in sample(shipped().into_iter().rev(), 4) {
         let set = render(&blueprint, &engine, &Selection::default()).unwrap();
         // Tests of alerts are full of what must fire.
         let read = set
@@ -344,7 +354,8 @@ fn what_an_example_shows_is_of_the_language_and_is_found() {
     let mut failures = Vec::new();
     let mut held = 0;
     let mut left_out = BTreeSet::new();
-    for rule in rules::all() {
+    let sampled = sample(rules::all(), 7);
+    for rule in &sampled {
         let (language, text) = example(rule);
         if matches!(rule.check, Check::Files(_)) || OF_FILES.contains(&rule.id) {
             let file_set = FileSet::read([(format!("example.{language}"), text.to_owned())]);
@@ -381,8 +392,10 @@ fn what_an_example_shows_is_of_the_language_and_is_found() {
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
-    assert_eq!(left_out, BTreeSet::from(LEFT_OUT));
-    assert!(held > 50, "{held}");
+    let mut expected = BTreeSet::from(LEFT_OUT);
+    expected.retain(|id| is_full_sweep() || sampled.iter().any(|rule| rule.id == *id));
+    assert_eq!(left_out, expected);
+    assert!(held > if is_full_sweep() { 50 } else { 5 }, "{held}");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use crate::support::Shell;
 
+const BASE: &str = include_str!("since.yaml");
 const FILES: &str = "check --files k8s --since HEAD --fail-on warning --format concise";
 const BLUEPRINT: &str = "check b --since HEAD --fail-on warning --format concise";
 
@@ -97,7 +98,7 @@ fn a_number_may_get_better_but_not_worse() {
         } else {
             ("k8s/a.yaml", FILES)
         };
-        let shell = commit(&[("b/base.yaml", include_str!("../rules/base.yaml")), (file, &text)]);
+        let shell = commit(&[("b/base.yaml", BASE), (file, &text)]);
         shell.write(file, &text.replace(old, better));
         shell.run(command).exits(0);
         shell.write(file, &text.replace(old, worse));
@@ -114,7 +115,7 @@ fn check_order(rule: &str, template: &str, values: &[&str]) {
         ("k8s/a.yaml", FILES)
     };
     let is_new = |before: &str, after: &str| {
-        let base = ("b/base.yaml", include_str!("../rules/base.yaml"));
+        let base = ("b/base.yaml", BASE);
         let shell = commit(&[base, (file, &template.replace("VALUE", before))]);
         shell.write(file, &template.replace("VALUE", after));
         shell.run(command).out.contains(&format!("[{rule}]"))

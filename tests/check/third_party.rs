@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::support::{RunResult, Shell};
+use crate::support::{RunResult, Shell, sample};
 
 const MINIMAL: &str = include_str!("../../blueprints/minimal.yaml");
 const MAIL: &str = "external: {mail: {url: 'smtp://smtp.example.com:587', critical: false}}";
@@ -83,7 +83,7 @@ fn assess_makes_the_own_timeout_a_condition() {
 
 #[test]
 fn pasting_the_fix_gives_a_clean_check() {
-    for (variables, url) in [
+    let cases = [
         (
             "GITEA__mailer__SMTP_ADDR: mx.example.com, GITEA__mailer__SMTP_PORT: '465'",
             "smtp://mx.example.com:465",
@@ -111,7 +111,8 @@ fn pasting_the_fix_gives_a_clean_check() {
             "HTTPS_PROXY: 'http://squid.corp:3128', API_URL: 'https://a.example.com'",
             "http://squid.corp:3128",
         ),
-    ] {
+    ];
+    for (variables, url) in sample(cases, 4) {
         let shell = system(&api(&format!("env: {{{variables}}}"), ""));
         let output = shell.command("check b.yaml o.yaml --format json").output().unwrap();
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
