@@ -3,14 +3,15 @@
 use super::*;
 
 const BASE: &str = include_str!("../rules/base.yaml");
+const MINIMAL: &str = include_str!("../../blueprints/minimal.yaml");
 const FILE: &str = "out/recovery-times.json";
 const DIFF: &str = "diff b.yaml o.yaml --against out";
 /// A change of no deployed object and no page.
 const ROLLBACK: &str = "assessment: {constants: {rollback: {worst: 25m, basis: measured, date: 2026-01-15}}}";
 
 /// The tree of the blueprint, and an overlay that it lacks.
-fn render_then_change(overlay: &str) -> Shell {
-    let shell = Shell::with_overlay(BASE, overlay);
+fn render_then_change(blueprint: &str, overlay: &str) -> Shell {
+    let shell = Shell::with_overlay(blueprint, overlay);
     shell.run("render b.yaml -o out").exits(0);
     shell
 }
@@ -21,7 +22,7 @@ fn diff_json(shell: &Shell) -> Value {
 
 #[test]
 fn a_slower_decision_shows_in_every_format() {
-    let shell = render_then_change("operations: {decision: {regionFailover: 20m}}");
+    let shell = render_then_change(BASE, "operations: {decision: {regionFailover: 20m}}");
     let report = diff_json(&shell);
     let assessed = assess_json(&shell, "");
     let change = &report["recovery_times"][0];
@@ -52,7 +53,7 @@ fn a_slower_decision_shows_in_every_format() {
 
 #[test]
 fn times_alone_leave_the_exit_status() {
-    let shell = render_then_change(ROLLBACK);
+    let shell = render_then_change(MINIMAL, ROLLBACK);
     shell.run("diff b.yaml --against out").exits(0).lacks("recovery times");
     shell
         .run(DIFF)
@@ -73,6 +74,7 @@ fn times_alone_leave_the_exit_status() {
 #[test]
 fn a_tighter_target_turns_verdicts_which_come_first_and_fit_the_comment() {
     let shell = render_then_change(
+        BASE,
         "objectives: {scenarios: {data-corruption: {rto: 20m}}}\npostgres: {main: {failover: {ttl: 40s}}}",
     );
     let report = diff_json(&shell);
@@ -91,7 +93,7 @@ fn a_tighter_target_turns_verdicts_which_come_first_and_fit_the_comment() {
 
 #[test]
 fn a_tree_without_readable_times_gets_a_note() {
-    let shell = render_then_change(ROLLBACK);
+    let shell = render_then_change(MINIMAL, ROLLBACK);
     shell.write(FILE, "{\"schema\": \"hagen.dev/recovery-times/v2\", \"times\": []}");
     shell.run(DIFF).exits(0).prints("recovery times are not compared");
     let lock = shell.read("out/hagen.lock.json");

@@ -1,6 +1,7 @@
 //! Derivations that were made by hand from the formulas, term by term.
 
 use super::*;
+use crate::support::sample;
 
 const DATABASE: &str = "postgres.main";
 const REDIS: &str = "redis.sessions";
@@ -257,7 +258,7 @@ fn what_a_real_failure_would_break_does_not_hold() {
         "postgres: {{main: {{parameters: {{synchronous_commit: 'off'}}, objectives: {{rpo: 0s}}}}}}\n\
          assessment: {{constants: {{crash-recovery: {{worst: 5s, {MEASURED}}}}}}}"
     );
-    for (overlay, scenario, message) in [
+    let cases = [
         (
             "services: {l09-gateway: {start: 30m}}",
             "region-loss",
@@ -289,7 +290,8 @@ fn what_a_real_failure_would_break_does_not_hold() {
             "new pods do not fit",
         ),
         (&unflushed, "postgres-process", "commits are not on disk yet"),
-    ] {
+    ];
+    for (overlay, scenario, message) in sample(cases, 3) {
         Shell::with_overlay(LARGE, overlay)
             .run(&format!("assess b.yaml o.yaml --explain {scenario}"))
             .exits(1)

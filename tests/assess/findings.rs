@@ -5,6 +5,7 @@ use hagen::diagnostics::Diagnostic;
 use hagen::rules;
 
 use super::*;
+use crate::support::sample;
 
 const BASE: &str = include_str!("../rules/base.yaml");
 const SLOW: &str = "postgres: {main: {data: {restoreThroughput: 70MiB/s}}}";
@@ -33,17 +34,18 @@ fn check_overlay(overlay: &str) -> (Vec<Diagnostic>, Vec<Diagnostic>) {
 
 #[test]
 fn a_miss_warns_and_takes_levels_and_waivers() {
-    let shell = Shell::with_overlay(BASE, SLOW);
+    let slow = "postgres: {main: {data: {restoreThroughput: 3MiB/s}}}";
+    let shell = Shell::with_overlay(include_str!("../../blueprints/minimal.yaml"), slow);
     shell
         .run("check b.yaml o.yaml")
         .exits(0)
         .prints("warning[TG001]")
-        .prints("b.yaml:7");
+        .prints("b.yaml:14");
     shell.run("check b.yaml o.yaml --level TG001=error").exits(1);
     shell.edit(
         "b.yaml",
-        "rto: 30m",
-        "rto: 30m  # hagen: waive TG001 reason=\"faster disks are ordered\" owner=dba until=2099-01-01",
+        "{rto: 1h}}}",
+        "{rto: 1h}}}  # hagen: waive TG001 reason=\"faster disks are ordered\" owner=dba until=2099-01-01",
     );
     shell
         .run("check b.yaml o.yaml --level TG001=error")
@@ -92,7 +94,7 @@ fn many_services_share_one_finding() {
 
 #[test]
 fn a_cause_that_another_rule_finds_fails_the_assessment_and_is_reported_once() {
-    for (id, overlay) in [
+    let cases = [
         ("BK025", "postgres: {main: {backup: null}}"),
         ("BK004", "backup: {store: {replicateTo: null, replicaBucket: null}}"),
         ("BK003", "redis: {sessions: {objectives: {rpo: 30m}}}"),
@@ -134,7 +136,8 @@ fn a_cause_that_another_rule_finds_fails_the_assessment_and_is_reported_once() {
         ),
         ("AL014", "operations: {decision: {regionFailover: 25m, restore: 25m}}"),
         ("TG011", "external: {mail: {critical: true}}"),
-    ] {
+    ];
+    for (id, overlay) in sample(cases, 6) {
         // A late alert says nothing about the lag.
         let verdict = if id == "PG033" {
             "PASS if the replication lag stays below"

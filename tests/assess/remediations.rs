@@ -3,6 +3,7 @@
 use hagen::document::{Path, Step};
 
 use super::*;
+use crate::support::sample;
 
 /// Assesses with one more overlay, which sets a field.
 fn assess_with(shell: &Shell, field: &str, value: &str, scenario: &str) -> Value {
@@ -24,7 +25,7 @@ fn assess_with(shell: &Shell, field: &str, value: &str, scenario: &str) -> Value
 
 #[test]
 fn each_remediation_makes_its_target_hold() {
-    for (overlay, scenario, item, figure, remediation) in [
+    let cases = [
         (
             "postgres: {main: {backup: {incremental: null}, objectives: {rto: 160m}}}",
             "data-corruption",
@@ -67,7 +68,8 @@ fn each_remediation_makes_its_target_hold() {
             "outage",
             "members: 3",
         ),
-    ] {
+    ];
+    for (overlay, scenario, item, figure, remediation) in sample(cases, 4) {
         let shell = Shell::with_overlay(LARGE, overlay);
         let all = assess_json(&shell, &format!("--explain {scenario}"));
         let remediations = &row(&all, scenario, "rows", item)[figure]["mends"];

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use hagen::blueprint::units::Duration;
 
 use super::*;
+use crate::support::sample;
 
 /// Visits every object.
 fn walk<'a>(value: &'a Value, visit: &mut impl FnMut(&'a Value)) {
@@ -22,7 +23,8 @@ fn walk<'a>(value: &'a Value, visit: &mut impl FnMut(&'a Value)) {
 fn shipped() -> Vec<String> {
     let entries = |directory| std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
     let paths = entries("blueprints").chain(entries("examples").map(|path| path.join("blueprint.yaml")));
-    paths.filter_map(|path| std::fs::read_to_string(path).ok()).collect()
+    let sorted = BTreeSet::from_iter(paths).into_iter();
+    sorted.filter_map(|path| std::fs::read_to_string(path).ok()).collect()
 }
 
 #[test]
@@ -37,7 +39,7 @@ fn every_figure_of_the_shipped_blueprints_has_a_source_and_no_target_is_unknown(
         .chain([(LARGE.to_owned(), "-e staging")])
         .collect();
     assert!(runs.len() > 10);
-    for (text, flags) in runs {
+    for (text, flags) in sample(runs, 4) {
         let all = assess_json(&Shell::with_overlay(&text, ""), flags);
         schema.validate(&all).unwrap();
         walk(&all, &mut |object| {

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::assess::list;
-use crate::support::Shell;
+use crate::support::{Shell, is_full_sweep, sample};
 
 pub(super) fn read_table<T: DeserializeOwned>(name: &str) -> T {
     let path = format!("{}/tests/assess/properties/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
@@ -202,14 +202,15 @@ impl Samples {
         let dice = &mut Dice(seed);
         let first = self.sound.len();
         let platforms: Vec<&String> = PLATFORMS.platforms.keys().collect();
+        let mut mixed = Vec::new();
         for platform in &platforms {
             self.sound.push(Draft::generate(seed, platform, dice).assess());
-            self.mixed.push(
-                Draft::generate(seed, platform, dice)
-                    .with_some(&WEAKENINGS, 12, dice)
-                    .assess(),
-            );
+            mixed.push(Draft::generate(seed, platform, dice).with_some(&WEAKENINGS, 12, dice));
         }
+        self.mixed
+            .extend(sample_generated(mixed, 5).into_iter().map(Draft::assess));
+
+        let mut weakened = Vec::new();
         for (name, edit) in WEAKENINGS.iter() {
             let mut fitting: Vec<usize> = (first..self.sound.len())
                 .filter(|at| self.sound[*at].draft.satisfies(&edit.when))
@@ -226,8 +227,10 @@ impl Samples {
                     .push(draft.unwrap_or_else(|| panic!("{name} fits no blueprint")).assess());
             }
             let at = fitting[dice.below(fitting.len())];
-            self.weakened
-                .push((at, edit, self.sound[at].draft.clone().with(name, edit).assess()));
+            weakened.push((at, edit, self.sound[at].draft.clone().with(name, edit)));
+        }
+        for (at, edit, draft) in sample_generated(weakened, 6) {
+            self.weakened.push((at, edit, draft.assess()));
         }
     }
 }
@@ -238,6 +241,21 @@ pub(crate) fn seeds() -> Range<u64> {
     };
     let (from, to) = text.split_once("..").expect("HAGEN_SEEDS is a range, such as 0..20");
     from.parse().unwrap()..to.parse().unwrap()
+}
+
+/// Whether every generated case runs, which it also does when `HAGEN_SEEDS` selects the seeds.
+pub(crate) fn runs_all_generated() -> bool {
+    is_full_sweep() || std::env::var("HAGEN_SEEDS").is_ok()
+}
+
+/// Samples cases after they are generated, so that the dice fall as in a full sweep. If a new case shifts the sample so
+/// that no blueprint tests some kind, choose another step.
+pub(crate) fn sample_generated<T>(cases: Vec<T>, step: usize) -> Vec<T> {
+    if runs_all_generated() {
+        cases
+    } else {
+        sample(cases, step)
+    }
 }
 
 pub(super) static SAMPLES: LazyLock<Samples> = LazyLock::new(|| {

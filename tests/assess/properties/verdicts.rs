@@ -6,7 +6,7 @@ use hagen::diagnostics::Place;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::generator::{Cell, SAMPLES, Sample, read_table};
+use super::generator::{Cell, SAMPLES, Sample, read_table, runs_all_generated};
 use super::{Tally, entries, severity};
 use crate::assess::list;
 
@@ -138,7 +138,13 @@ fn no_scenario_holds_while_a_finding_says_that_it_cannot() {
             }
         }
     }
-    tally.assert_holds("findings", &table.keys().map(String::as_str).collect::<Vec<_>>());
+    let mut rules = Vec::from_iter(table.keys().map(String::as_str));
+    // Each rule has a weakening that provokes it, but a sample lacks most weakenings.
+    if !runs_all_generated() {
+        rules.retain(|rule| tally.compared.contains_key(*rule));
+        assert!(!rules.is_empty());
+    }
+    tally.assert_holds("findings", &rules);
 }
 
 #[test]

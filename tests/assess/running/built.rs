@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{TARGETS, caller};
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const ENCRYPTED: &str = "'ENC[AES256_GCM,data:AA==,type:str]'";
 const SOPS: &str = "sops: {version: 3.9.0, mac: 'ENC[AES256_GCM,data:AA==,type:str]'}\n";
@@ -194,7 +194,7 @@ fn sources_beside_the_repository_are_read_and_never_built() {
 #[test]
 fn no_default_stands_in_for_an_unknown_value() {
     let single = DATABASE.replace("instances: 3", "instances: 1");
-    for (objects, field, scenario, figure) in [
+    let cases = [
         (WORKLOAD, "replicas: 2", "node-loss", "outage"),
         (WORKLOAD, "image: web:1", "node-loss", "outage"),
         (WORKLOAD, "periodSeconds: 7", "process-hang", "outage"),
@@ -205,7 +205,8 @@ fn no_default_stands_in_for_an_unknown_value() {
         (DATABASE, "schedule: 0 0 3 * * *", "data-corruption", "loss"),
         (DATABASE, "suspend: false", "data-corruption", "loss"),
         (DATABASE, "name: 'db'", "data-corruption", "loss"),
-    ] {
+    ];
+    for (objects, field, scenario, figure) in sample(cases, 3) {
         let known = assess(&repository(objects), "prod");
         assert_ne!(verdict(&known, scenario, figure), "unknown", "{field}");
         let unknown = assess(&with_unknown(objects, field), "prod");

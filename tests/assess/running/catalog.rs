@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::{TARGETS, assess_dump, caller, with_dump};
 use crate::assess::{list, standing};
+use crate::support::sample;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -54,7 +55,8 @@ fn check_section(section: &str) {
             "{row} has no weak input"
         );
         let unchanged = [String::new(), String::new(), fixture.sound.clone()];
-        for [old, new, expected] in fixture.edits.iter().chain([&unchanged]) {
+        // The sample has the sound input of every row, and one in four of its edits.
+        for [old, new, expected] in sample(&fixture.edits, 4).into_iter().chain([&unchanged]) {
             assert!(objects.contains(old), "{row}: {old}");
             let found = verdicts(&objects.replace(old, new));
             wrong.extend((found != *expected).then(|| format!("{row} with `{new}`: {found}, not {expected}")));

@@ -3,7 +3,7 @@
 use super::operators::{CNPG, cluster, member, object, pod, schedule};
 use super::{assess_dump, with_dump};
 use crate::assess::{assess_json, row, standing};
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const OVERLAY: &str = "apiVersion: hagen.dev/v1\nkind: Overlay\nobjectives: {rto: 30m, rpo: 10m}\n";
 const ZONE: &str = "topology.kubernetes.io/zone";
@@ -50,7 +50,7 @@ fn a_takeover_changes_no_verdict() {
         remote + failing + &schedule(""),
         strict + &member(1, "a", "True") + &member(2, "b", "True") + &member(3, "c", "False"),
     ];
-    for dump in dumps {
+    for dump in sample(dumps, 5) {
         let declared = assess_json(&imported(&dump, ""), "");
         let managed = assess_json(&imported(&dump, "--managed"), "");
         for scenario in [

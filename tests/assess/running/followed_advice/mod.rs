@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::first_screen::stateful_set;
 use super::{TARGETS, assess_dump, with_dump};
-use crate::assess::properties::generator::{Dice, seeds};
+use crate::assess::properties::generator::{Dice, runs_all_generated, seeds};
 use crate::assess::{list, standing};
 use systems::{Feature, HOSTNAME, Program, Spread, Storage, System, Workload, ZONE, pick};
 
@@ -194,9 +194,11 @@ impl AdviceTally {
 #[test]
 fn following_the_advice_never_makes_a_verdict_worse() {
     let mut tally = AdviceTally::default();
+    // The sample is the first systems, because following a fix rolls the dice too.
+    let systems = if runs_all_generated() { SYSTEMS_PER_SEED } else { 2 };
     for seed in seeds() {
         let mut dice = Dice(seed);
-        for _ in 0..SYSTEMS_PER_SEED {
+        for _ in 0..systems {
             tally.follow_each_fix(&System::generate(&mut dice), &mut dice);
         }
     }
@@ -209,7 +211,11 @@ fn following_the_advice_never_makes_a_verdict_worse() {
     );
     assert!(tally.violations.is_empty(), "{}", tally.violations.join("\n"));
     // A reworded fix that `follow` no longer recognises must not leave the property without cases.
-    assert!(tally.followed.len() >= 20 && tally.helpful >= 10 && kinds.len() >= 6);
+    if runs_all_generated() {
+        assert!(tally.followed.len() >= 20 && tally.helpful >= 10 && kinds.len() >= 6);
+    } else {
+        assert!(tally.helpful > 0);
+    }
 }
 
 /// Three pods with a hard topology spread constraint for each key.
