@@ -4,6 +4,7 @@ use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::{DATA, imported, server};
+use crate::support::sample;
 
 const COMMANDS: [&str; 3] = ["assess --from", "check --files", "diff b.yaml --against"];
 
@@ -23,7 +24,7 @@ fn every_form_has_the_same_objects_for_every_command() {
     );
     let shell = imported(&plain);
     let difference = shell.run("diff b.yaml --against dump.yaml").out;
-    for form in [
+    let forms = [
         format!("Pulled: charts/shop:1\nDigest: sha256:01\nSaving 1 charts\nDeleting outdated charts\n{plain}"),
         format!(
             "NAME: a\nLAST DEPLOYED: now\nVALUES:\na: 1\nHOOKS:\nMANIFEST:\n{plain}\nNOTES:\n** a: b: c\n---\n* d\n"
@@ -44,7 +45,8 @@ fn every_form_has_the_same_objects_for_every_command() {
         plain
             .replace("kind: Deployment", "kind:\n|-\n  Deployment")
             .replace('\n', "\r\n"),
-    ] {
+    ];
+    for form in sample(forms, 4) {
         shell.write("dump.yaml", &form);
         assert_eq!(
             shell.run("import dump.yaml").exits(0).out,

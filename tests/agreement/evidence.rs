@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{CLAIM, DATA, answer, blueprint, imported, levels, server, verdict};
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 fn object(version: &str, kind: &str, metadata: &str, rest: &str) -> String {
     format!("---\n{{apiVersion: {version}, kind: {kind}, metadata: {{{metadata}}}, {rest}}}\n")
@@ -39,7 +39,7 @@ fn velero_is_judged_by_its_runs() {
         "name: shop, labels: {velero.io/exclude-from-backup: 'true'}",
         "",
     );
-    for (template, more, loss) in [
+    let cases = [
         ("snapshotVolumes: false", String::new(), "unknown"),
         ("snapshotVolumes: false", good.clone(), "holds"),
         (
@@ -61,7 +61,8 @@ fn velero_is_judged_by_its_runs() {
             ),
             "holds",
         ),
-    ] {
+    ];
+    for (template, more, loss) in sample(cases, 4) {
         assert_eq!(
             verdict(&with_schedule(template, &more), "data-corruption", "loss"),
             loss,

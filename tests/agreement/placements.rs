@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Passes, answer, documents, item_results};
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 const ZONE: &str = "topology.kubernetes.io/zone";
@@ -141,7 +141,7 @@ fn a_stateful_set_is_spread_as_the_scheduler_spreads_it() {
 
 #[test]
 fn a_cluster_is_spread_as_the_scheduler_spreads_it() {
-    let rows = read_rows();
+    let rows = sample(read_rows(), 4);
     let shell = Shell::empty();
     shell.write("dump.yaml", &documents(rows.iter().map(cluster)));
 

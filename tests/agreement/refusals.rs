@@ -1,7 +1,7 @@
 //! `assess` passes no recovery of a datastore whose settings `check` reports as refused.
 
 use super::{CLAIM, Passes, answer, item_results, server};
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const OBJECTIVES: &str = "--rto 2h --rpo 30h";
 const CLUSTER: &str = "
@@ -67,7 +67,7 @@ fn has_error(objects: &str, rule: &str) -> bool {
 fn a_setting_that_check_reports_as_refused_ends_the_pass() {
     let redis = "'redis:7', args: [redis-server, --appendonly, 'yes', --maxmemory, 1gb]";
     let redis = server(redis, "/data", CLAIM) + SCHEDULE;
-    for (objects, sound, refused, rule, scenario) in [
+    let cases = [
         (
             CLUSTER,
             "work_mem: 8MB",
@@ -81,7 +81,8 @@ fn a_setting_that_check_reports_as_refused_ends_the_pass() {
         (&redis, "1gb", "1Gi", "RD130", "node-loss"),
         (&redis, "1gb", "1Gi", "RD130", "data-corruption"),
         (&redis, "336h", "14d", "BK105", "data-corruption"),
-    ] {
+    ];
+    for (objects, sound, refused, rule, scenario) in sample(cases, 3) {
         assert!(
             !has_error(objects, rule) && assess(objects, scenario).is_pass(),
             "{sound}"

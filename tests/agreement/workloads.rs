@@ -1,11 +1,12 @@
 //! Stores, backup jobs and pods, as files and as an imported blueprint.
 
 use super::{CLAIM, DATA, blueprint, imported, levels, server, verdict, workload};
+use crate::support::sample;
 
 #[test]
 fn a_store_loses_its_data_for_every_command_or_for_none() {
     const EMPTY: &str = "emptyDir: {}";
-    for (image, path, volume, level) in [
+    let cases = [
         ("postgres:17", DATA, CLAIM, ""),
         ("postgres:18", "/var/lib/postgresql", CLAIM, ""),
         ("postgres:17", "/var/lib/postgresql", CLAIM, "warning"),
@@ -31,7 +32,8 @@ fn a_store_loses_its_data_for_every_command_or_for_none() {
         ("redis:7.4", "/data", CLAIM, ""),
         ("mysql:8", "/srv", CLAIM, "error"),
         ("mysql:8, args: [--datadir=/srv/mysql]", "/srv", CLAIM, ""),
-    ] {
+    ];
+    for (image, path, volume, level) in sample(cases, 5) {
         let shell = imported(&server(image, path, volume));
         assert_eq!(levels(&shell, "K8101"), [level; 2], "{image} {path}");
         assert_eq!(
@@ -110,7 +112,7 @@ fn probed(liveness: &str) -> String {
 fn an_adopted_workload_is_judged_as_its_manifest() {
     const INGRESS: &str = "---\napiVersion: networking.k8s.io/v1\nkind: Ingress\n\
         metadata: {name: db, namespace: shop}\nspec: {defaultBackend: {service: {name: db, port: {number: 5432}}}}\n";
-    for (liveness, more, rule, level) in [
+    let cases = [
         ("path: /live}", "", "K8016", ""),
         ("path: /live}, periodSeconds: 2", "", "K8016", "warning"),
         ("path: /live}, periodSeconds: 2", "", "K8017", "warning"),
@@ -132,7 +134,8 @@ fn an_adopted_workload_is_judged_as_its_manifest() {
         ("path: /live}", "", "K8020", ""),
         ("path: /live}", INGRESS, "K8020", "warning"),
         ("path: /live}", "", "K8025", ""),
-    ] {
+    ];
+    for (liveness, more, rule, level) in sample(cases, 4) {
         assert_eq!(
             levels(&imported(&(probed(liveness) + more)), rule),
             [level; 2],

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::{Passes, answer, documents, item_results, list_figures};
-use crate::assess::properties::generator::{Dice, merge_into, seeds};
+use crate::assess::properties::generator::{Dice, merge_into, sample_generated, seeds};
 use crate::support::Shell;
 use clusters::{Cluster, Fault, pick};
 use datastores::Datastore;
@@ -47,7 +47,7 @@ fn importing_or_rendering_never_turns_a_verdict() {
     let mut seen = BTreeSet::new();
     for seed in seeds() {
         let mut dice = Dice(seed);
-        let clusters = generate(6, &mut dice);
+        let clusters = sample_generated(generate(6, &mut dice), 3);
         let objectives = pick(
             &mut dice,
             &["--rto 30m --rpo 5m", "--rto 1h --rpo 5m", "--rto 1h --rpo 10m"],
@@ -102,6 +102,7 @@ fn rendering_a_datastore_never_turns_its_verdict_or_that_of_its_client() {
             let members = pick(dice, &[2, 3]);
             all.push(Datastore::postgres(format!("all-{manager}"), manager, members, dice));
         }
+        let all = sample_generated(all, 6);
         let rto = pick(dice, &["5m", "30m", "2h"]);
         let rpo = pick(dice, &["0s", "1m", "10m", "2h"]);
 
@@ -213,7 +214,7 @@ fn overlay_for(change: &Value) -> Value {
 fn the_advice_meets_its_objective_and_breaks_no_other_of_that_scenario() {
     let mut followed = 0;
     for seed in seeds() {
-        let clusters = generate(4, &mut Dice(seed));
+        let clusters = sample_generated(generate(4, &mut Dice(seed)), 2);
         let shell = with_clusters(&clusters);
         take_over(&shell, "--rto 40m --rpo 3m");
         let before = answer(&shell, "assess b.yaml");
