@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use serde_json::{Value, json};
 
 use crate::diff::stand_in::{response, serve};
-use crate::support::{RunResult, Shell};
+use crate::support::{RunResult, Shell, sample};
 
 const NODES: &str = "/api/v1/nodes";
 const DEPLOYMENTS: &str = "/apis/apps/v1/deployments";
@@ -192,7 +192,8 @@ fn a_new_cluster_gets_one_fix_for_each_cause() {
 #[test]
 fn a_failed_request_is_unknown_and_never_missing() {
     let discovery = "/apis/postgresql.cnpg.io/v1";
-    for path in ["/api/v1", "/version", discovery, NODES, DEPLOYMENTS, CLASSES, LOGIN] {
+    let paths = ["/api/v1", "/version", discovery, NODES, DEPLOYMENTS, CLASSES, LOGIN];
+    for path in sample(paths, 3) {
         let mut cluster = StarterCluster::new();
         *cluster.at(path) = json!(403);
         cluster

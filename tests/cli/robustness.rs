@@ -11,6 +11,11 @@ use hagen::blueprint::load::{Input, parse};
 use hagen::render::{Engine, Selection, render};
 use hagen::verify::verify;
 
+use crate::support::sample;
+
+/// It has every family of files, and one service, `api`.
+const BASE: &str = include_str!("../rules/base.yaml");
+
 fn hagen(at: &Path, arguments: &str) -> Output {
     crate::support::hagen_command(arguments.split_whitespace())
         .current_dir(at)
@@ -99,11 +104,7 @@ fn what_has_no_end_is_too_large() {
 #[test]
 fn a_part_of_the_output_can_be_applied_as_it_is() {
     let at = TempDir::new().unwrap();
-    std::fs::write(
-        at.path().join("b.yaml"),
-        include_str!("../../blueprints/agentic-platform.yaml"),
-    )
-    .unwrap();
+    std::fs::write(at.path().join("b.yaml"), BASE).unwrap();
     let kubernetes = at.path().join("out/us-east-1/kubernetes");
     let agree = || {
         let file = value(&std::fs::read_to_string(kubernetes.join("kustomization.yaml")).unwrap());
@@ -151,7 +152,7 @@ fn a_part_of_the_output_can_be_applied_as_it_is() {
     assert_eq!(std::fs::read_to_string(&path).unwrap(), changed);
     // Files that are removed with their component also leave the list.
     std::fs::write(&path, changed.replace("# by hand\n", "")).unwrap();
-    let fewer = include_str!("../../blueprints/agentic-platform.yaml").replace("l10-interface", "l11-interface");
+    let fewer = BASE.replace("  api:", "  web:");
     std::fs::write(at.path().join("b.yaml"), fewer).unwrap();
     assert_eq!(
         hagen(at.path(), "render b.yaml -o out --only kubernetes").status.code(),
@@ -206,9 +207,8 @@ fn a_template_that_nothing_reads_is_refused() {
 
 #[test]
 fn a_service_may_be_called_like_a_part_of_the_output() {
-    let text = include_str!("../../blueprints/agentic-platform.yaml");
-    for name in ["alerts", "dns", "kubernetes", "patroni", "redis"] {
-        render_and_verify(&value(&text.replace("l10-interface", name)));
+    for name in sample(["alerts", "dns", "kubernetes", "patroni", "redis"], 3) {
+        render_and_verify(&value(&BASE.replace("  api:", &format!("  {name}:"))));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde_yaml::Value;
 
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const WEB: &str = include_str!("geolocation.yaml");
 const DATABASE: &str = include_str!("../../examples/guides/recover/blueprint.yaml");
@@ -95,7 +95,7 @@ fn a_dropped_region_is_removed_from_the_failover_order() {
 
 #[test]
 fn a_dropped_region_is_removed_from_every_field_that_names_it() {
-    for (blueprint, regions) in [
+    let cases = [
         (DATABASE, &["us-east-1", "eu-west-1"][..]),
         (HOSTS, &["west"]),
         (WEB, &["us-east-1"]),
@@ -106,7 +106,8 @@ fn a_dropped_region_is_removed_from_every_field_that_names_it() {
             include_str!("../../examples/platforms/eks.yaml"),
             &["eu-west-1", "eu-central-1"],
         ),
-    ] {
+    ];
+    for (blueprint, regions) in sample(cases, 4) {
         for region in regions {
             for dropped in [
                 format!("regions: {{{region}: null}}"),

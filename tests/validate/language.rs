@@ -7,6 +7,8 @@ use hagen::blueprint::schema;
 use proptest::prelude::*;
 use serde_json::Value;
 
+use crate::support::is_full_sweep;
+
 fn shipped() -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("blueprints");
     let mut files: Vec<PathBuf> = std::fs::read_dir(root)
@@ -266,7 +268,7 @@ fn hostile_yaml_is_refused_at_once() {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 400,
+        cases: if is_full_sweep() { 400 } else { 60 },
         rng_seed: proptest::test_runner::RngSeed::Fixed(1),
         ..ProptestConfig::default()
     })]

@@ -15,7 +15,7 @@ use rayon::prelude::*;
 use serde_json::{Map, Value, json};
 
 use super::suggestions::{code_spans, load, maps_of, nested, patch};
-use crate::support::Shell;
+use crate::support::{Shell, is_full_sweep, sample};
 
 /// Fields of an entry that the fix asks to add first, so that the blueprint may have no place for them yet.
 const OF_NEW_ENTRIES: [&str; 1] = ["otherAccount: true"];
@@ -213,12 +213,13 @@ fn the_fixes_of_check_validate() {
         let failing = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("fail"));
         fixtures.extend(failing.map(|entry| (rule, entry.path())));
     }
+    fixtures.sort_by(|(_, left), (_, right)| left.cmp(right));
     assert_valid(
-        fixtures
+        sample(fixtures, 7)
             .par_iter()
             .flat_map(|(rule, fixture)| proposals_of_rule(rule, fixture))
             .collect(),
-        80,
+        if is_full_sweep() { 80 } else { 5 },
     );
 }
 

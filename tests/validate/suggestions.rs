@@ -10,6 +10,8 @@ use hagen::document::{Node, NodeKind, Span, Step};
 use rayon::prelude::*;
 use serde_json::{Map, Value};
 
+use crate::support::{is_full_sweep, sample};
+
 /// Placeholders in suggestions, each with a value that a user might write.
 const STANDS_FOR: [(&str, &str); 16] = [
     ("ACCOUNT", "204817395516"),
@@ -305,9 +307,9 @@ fn suggestions_resolve_their_problems() {
         }
         (fed, left)
     };
-    let all: Vec<(usize, Vec<String>)> = cases.par_iter().map(of_case).collect();
+    let all: Vec<(usize, Vec<String>)> = sample(cases, 5).par_iter().map(of_case).collect();
     let fed: usize = all.iter().map(|(fed, _)| fed).sum();
     let left: Vec<String> = all.into_iter().flat_map(|(_, left)| left).collect();
-    assert!(fed > 100, "only {fed}");
+    assert!(fed > if is_full_sweep() { 100 } else { 10 }, "only {fed}");
     assert!(left.is_empty(), "{} of {fed}\n{}", left.len(), left.join("\n"));
 }
