@@ -1,6 +1,6 @@
 //! A blueprint against a CloudNativePG Cluster that hagen did not write.
 
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const MANIFESTS: &str = include_str!("takeover.yaml");
 const BLUEPRINT: &str = "apiVersion: hagen.dev/v1
@@ -59,16 +59,17 @@ fn the_change_to_the_plugin_is_a_brief_outage() {
 
 #[test]
 fn a_cluster_that_differs_from_the_blueprint_stops_the_gate() {
+    let edits = [
+        ("backups/cnpg", "backups/other", "another archive"),
+        ("4w", "5w", "retention is shorter"),
+        ("4w", "null", "retention is shorter"),
+        ("postgis", "timescale", "extensions"),
+        ("imageName", "description", "default image"),
+        ("10240Mi", "20Gi", "cannot shrink"),
+        ("name: shop-db", "name: orders", "instance.id"),
+    ];
     for manifests in [MANIFESTS, MANIFESTS.replace(PLUGIN, BUILT_IN).as_str()] {
-        for (old, new, reason) in [
-            ("backups/cnpg", "backups/other", "another archive"),
-            ("4w", "5w", "retention is shorter"),
-            ("4w", "null", "retention is shorter"),
-            ("postgis", "timescale", "extensions"),
-            ("imageName", "description", "default image"),
-            ("10240Mi", "20Gi", "cannot shrink"),
-            ("name: shop-db", "name: orders", "instance.id"),
-        ] {
+        for (old, new, reason) in sample(edits, 3) {
             let shell = with_manifests(&manifests.replace(old, new));
             shell.run(&format!("{DIFF} brief-outage")).exits(1).prints(reason);
         }

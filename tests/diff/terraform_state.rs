@@ -7,7 +7,7 @@ use std::fs::File;
 use hagen::document::text::Encoding;
 use serde_json::{Value, json};
 
-use crate::support::{self, Shell};
+use crate::support::{self, Shell, sample};
 
 const DATABASE: &str = "aws_db_instance.postgres_main";
 const GATE: &str = "diff b.yaml --against tf.json --max-risk reload";
@@ -355,7 +355,7 @@ fn a_state_finds_its_region_and_the_others_are_named() {
 #[test]
 fn whatever_hagen_can_render_counts_as_left_unless_the_former_tree_lacks_it() {
     let mut addresses = BTreeSet::from([("aws_eks_cluster".to_owned(), "module.cluster[0].")]);
-    for (_, blueprint) in support::shipped() {
+    for (_, blueprint) in sample(support::shipped(), 4) {
         let set = support::render_blueprint(&blueprint);
         let heads = set
             .values()

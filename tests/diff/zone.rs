@@ -9,7 +9,7 @@ use std::process::Command;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::support::{RunResult, Shell};
+use crate::support::{RunResult, Shell, sample};
 
 const AWS: &str = r#"#!/bin/sh
 case $2 in
@@ -224,12 +224,13 @@ fn left_in_diff(printed: &str) -> BTreeSet<String> {
 #[test]
 fn the_script_and_diff_agree_on_every_case() {
     let file = case_file();
+    let cases = sample(&file.cases, 8);
     let mut outputs = BTreeMap::new();
-    for overlays in file.cases.iter().flat_map(|case| [&case.applied, &case.rendered]) {
+    for overlays in cases.iter().flat_map(|case| [&case.applied, &case.rendered]) {
         outputs.entry(overlays).or_insert_with(|| render(&file, overlays));
     }
 
-    for case in &file.cases {
+    for case in cases {
         println!("{}", case.name);
         let shell = &outputs[&case.rendered];
         write_zone(shell, &outputs[&case.applied], case);

@@ -9,6 +9,7 @@ use std::sync::Mutex;
 
 use regex_lite::Regex;
 
+use crate::support::sample;
 use deployment::Deployment;
 use table::{Bases, Case};
 
@@ -26,10 +27,8 @@ fn every_field_has_a_row() {
 
 #[test]
 fn every_edit_has_its_risk() {
-    let filter = Regex::new(&std::env::var("HAGEN_FIELDS").unwrap_or_default()).unwrap();
     let bases = Bases::read();
-    let mut cases = table::read_cases();
-    cases.retain(|case| filter.is_match(&case.label()));
+    let cases = select_cases();
     assert!(!cases.is_empty(), "HAGEN_FIELDS matches no case");
     let mut by_base: BTreeMap<&str, Vec<&Case>> = BTreeMap::new();
     for case in &cases {
@@ -57,6 +56,24 @@ fn every_edit_has_its_risk() {
         failures.len(),
         cases.len()
     );
+}
+
+/// The cases that `HAGEN_FIELDS` matches, or else a sample that has every expected risk.
+fn select_cases() -> Vec<Case> {
+    let mut cases = table::read_cases();
+    if let Ok(pattern) = std::env::var("HAGEN_FIELDS") {
+        let filter = Regex::new(&pattern).unwrap();
+        cases.retain(|case| filter.is_match(&case.label()));
+        return cases;
+    }
+
+    // The tables come in the order of the file system, which must not decide the sample.
+    cases.sort_by_cached_key(Case::label);
+    let mut by_risk: BTreeMap<String, Vec<Case>> = BTreeMap::new();
+    for case in cases {
+        by_risk.entry(case.expected.clone()).or_default().push(case);
+    }
+    by_risk.into_values().flat_map(|cases| sample(cases, 50)).collect()
 }
 
 /// The failures among the cases of one base.

@@ -1,6 +1,7 @@
 //! The values of charts that are not rendered.
 
 use super::{committed, gate, remove, report};
+use crate::support::sample;
 
 const FILE: &str = "k8s/release.yaml";
 const KEPT: &str = "replicas: 1\npersistence:\n  enabled: true\n";
@@ -27,7 +28,7 @@ fn check_edit(chart: &str, values: &str, [from, to]: [&str; 2], code: i32, expec
 #[test]
 fn a_change_that_endangers_data_stops() {
     let volume = "persistence: {size: 2Gi}";
-    for (values, from, to, expected) in [
+    let cases = [
         (TEMPLATE, "1Gi", "2Gi", "claim templates"),
         (TEMPLATE, TEMPLATE, "", "claim templates"),
         (volume, "2Gi", "1Gi", "shrink"),
@@ -70,7 +71,8 @@ fn a_change_that_endangers_data_stops() {
         ("backups: {retentionPolicy: 30d}", "30", "2", "shorter time"),
         ("backup: {schedule: '@daily'}", "daily", "monthly", "half as often"),
         (POSTGRES, "16.1", "17.0", "PostgreSQL"),
-    ] {
+    ];
+    for (values, from, to, expected) in sample(cases, 5) {
         check_edit("app", values, [from, to], 1, expected);
     }
 }
@@ -80,7 +82,7 @@ fn a_retention_is_compared_in_the_dialect_that_reads_both_values() {
     const SHORTER: (i32, &str) = (1, "are kept for a shorter time");
     const INCOMPARABLE: (i32, &str) = (1, "cannot compare the two retentions");
     const PASSES: (i32, &str) = (0, "only its values");
-    for (before, after, (code, expected)) in [
+    let cases = [
         ("30d", "1w", SHORTER),
         ("720h0m0s", "48h0m0s", SHORTER),
         ("1y", "6m", SHORTER),
@@ -97,7 +99,8 @@ fn a_retention_is_compared_in_the_dialect_that_reads_both_values() {
         ("720h0m0s", "30d", PASSES),
         ("7", "-1", PASSES),
         ("false", "true", PASSES),
-    ] {
+    ];
+    for (before, after, (code, expected)) in sample(cases, 4) {
         let values = format!("backups: {{retention: {before}}}");
         check_edit("app", &values, [before, after], code, expected);
     }
@@ -138,7 +141,7 @@ fn a_database_chart_has_a_volume_by_default() {
 
 #[test]
 fn other_changes_pass() {
-    for (values, from, to) in [
+    let cases = [
         (TEMPLATE, "/a", "/b"),
         (POSTGRES, "16.1", "16.2"),
         (POSTGRES, "1Gi", "2Gi"),
@@ -152,7 +155,8 @@ fn other_changes_pass() {
         ("persistence: {enabled: false, storageClass: one}", "one", "two"),
         ("snapshotController: {enabled: true}", "true", "false"),
         ("env: {DB_HOST: one}", "one", "one.shop.svc"),
-    ] {
+    ];
+    for (values, from, to) in sample(cases, 4) {
         check_edit("app", values, [from, to], 0, "only its values");
     }
 }

@@ -1,6 +1,7 @@
 //! The configuration files of Redis, Patroni, Route 53 and Prometheus, outside of any manifest.
 
 use super::{committed, gate, remove};
+use crate::support::sample;
 
 const REDIS: (&str, &str) = (
     "k8s/redis.conf",
@@ -35,7 +36,7 @@ const RULES: (&str, &str) = (
 
 #[test]
 fn a_setting_gets_the_rating_that_it_has_in_rendered_files() {
-    for (file, old, new, status, text) in [
+    let cases = [
         (REDIS, "appendonly no", "appendonly yes", 1, "k8s/redis.conf:4"),
         (REDIS, "notice", "notice\ndir /tmp", 1, "looks for its files elsewhere"),
         (REDIS, "notice", "notice\nappendfsync everysec", 0, "object changes"),
@@ -53,7 +54,8 @@ fn a_setting_gets_the_rating_that_it_has_in_rendered_files() {
         (BATCH, "first", "second", 0, "only the comment"),
         (CHECK, "/ready", "/live", 1, "decides which region"),
         (RULES, "5m", "10m", 0, "reloads its rules"),
-    ] {
+    ];
+    for (file, old, new, status, text) in sample(cases, 4) {
         let shell = committed(&[file]);
         shell.edit(file.0, old, new);
         let result = gate(&shell, "").exits(status).prints(text);

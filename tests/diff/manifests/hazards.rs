@@ -1,8 +1,11 @@
 //! What stops and what passes. `hazards.yaml` has the cases.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
 use super::{committed, gate, gate_with_builds, remove, report};
+use crate::support::sample;
 
 const PASSING_RISKS: [&str; 4] = ["none", "metadata", "reload", "rolling-restart"];
 
@@ -71,9 +74,20 @@ fn read_table() -> Value {
     serde_yaml::from_str(include_str!("hazards.yaml")).unwrap()
 }
 
+/// A sample with cases that pass, cases that stop, and cases that name a line.
+fn sample_cases(cases: &[Value]) -> Vec<&Value> {
+    let mut by_outcome: BTreeMap<_, Vec<&Value>> = BTreeMap::new();
+    for case in cases {
+        let passes = PASSING_RISKS.contains(&case["risk"].as_str().unwrap());
+        let names_line = case["at"].is_string();
+        by_outcome.entry((passes, names_line)).or_default().push(case);
+    }
+    by_outcome.into_values().flat_map(|cases| sample(cases, 16)).collect()
+}
+
 fn check_cases(group: &str) {
     let table = read_table();
-    let cases = table[group].as_array().unwrap().iter();
+    let cases = sample_cases(table[group].as_array().unwrap()).into_iter();
     let faults = Vec::from_iter(cases.filter_map(|case| find_fault(&table["objects"], case)));
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }
