@@ -14,9 +14,10 @@ fn diff(before: &str, after: &str) -> [RunResult; 2] {
     for (file, overlay) in [("before.yaml", before), ("after.yaml", after)] {
         shell.write(file, &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}\n"));
     }
-    shell.run("render b.yaml before.yaml -o out").exits(0);
+    shell.run("render b.yaml before.yaml -o out --skip docs").exits(0);
     shell.write("dump.yaml", &shell.run("render b.yaml before.yaml --stdout").out);
-    ["out", "dump.yaml"].map(|source| shell.run(&format!("diff b.yaml after.yaml --against {source} --format json")))
+    let line = "diff b.yaml after.yaml --skip docs --format json --against";
+    ["out", "dump.yaml"].map(|source| shell.run(&format!("{line} {source}")))
 }
 
 #[test]

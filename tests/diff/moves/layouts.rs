@@ -123,7 +123,10 @@ fn an_environment_in_other_zones_ignores_the_layout_of_its_base() {
     fields["environments"]["staging"]["platform"] = json!({"namespace": "staging"});
     let mut project = Project::rendered(fields, Some("staging"));
     project.edit(&first_layout());
-    project.run("render", "--output out --check").exits(0).lacks("BP726");
+    project
+        .run("render", "--output out --skip docs --check")
+        .exits(0)
+        .lacks("BP726");
 }
 
 #[test]

@@ -43,12 +43,12 @@ impl Project {
     }
 
     fn render(&self) -> RunResult {
-        self.run("render", "--output out")
+        self.run("render", "--output out --skip docs")
     }
 
     /// The differences from a source that `diff` rates `data-loss`.
     fn losses(&self, source: &str) -> Vec<Value> {
-        let run = self.run("diff", &format!("--against {source} --format json"));
+        let run = self.run("diff", &format!("--against {source} --skip docs --format json"));
         let report: Value = serde_json::from_str(&run.out).unwrap_or_else(|_| panic!("{}", run.err));
         let differences = report["differences"].as_array().unwrap_or_else(|| panic!("{report:#}"));
         differences

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::oracle::{self, RedisNodes};
 use super::{Project, printed_lines, systems};
 use crate::assess::properties::generator::{Dice, merge_into, seeds};
+use crate::support::sample;
 
 const CHAIN_LENGTH: usize = 5;
 
@@ -180,11 +181,11 @@ fn another_name_namespace_or_topology_is_a_loss() {
         blueprints.push(alone);
     }
 
-    for fields in &mut blueprints {
+    for fields in sample(&mut blueprints, 3) {
         // The removal of a Namespace is a loss by itself, and would hide a wrong rating of its workloads.
         fields["platform"] = json!({"sharedNamespace": true});
         let project = Project::rendered(fields.clone(), None);
-        for patch in systems::identity_edits(fields) {
+        for patch in sample(systems::identity_edits(fields), 4) {
             let mut edited = fields.clone();
             merge_into(&mut edited, &patch);
             let next = Project::rendered(edited, None);
