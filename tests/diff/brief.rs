@@ -1,5 +1,6 @@
 //! The default text says each edit once, and hides nothing that needs a decision.
 
+use super::recording::with_tree;
 use crate::support::Shell;
 
 fn many_services() -> Shell {
@@ -13,7 +14,7 @@ monitoring: {runbooks: 'https://runbooks.example.com'}
 redis: {cache: {memory: 256Mi, topology: cluster}}
 services:
 ";
-    Shell::with_blueprint(&format!("{head}{}", services.concat())).render()
+    with_tree(&format!("{head}{}", services.concat()))
 }
 
 fn replace_all(shell: &Shell, old: &str, new: &str) {

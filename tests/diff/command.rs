@@ -1,15 +1,16 @@
 //! `hagen diff` as CI and people meet it: sources, exit codes, risks, what is printed.
 
+use super::recording::run_once;
 use crate::support::Shell;
 
 const MINIMAL: &str = include_str!("../conformance/blueprints/patroni-minimal.yaml");
+const TWO_REGIONS: &str = include_str!("two-regions.yaml");
 
 /// A blueprint, and the tree that it renders to.
 fn rendered_minimal() -> Shell {
     let shell = Shell::new();
     shell.write("blueprint.yaml", MINIMAL);
-    shell.run("render blueprint.yaml -o out").exits(0);
-    shell
+    run_once(&shell, "render blueprint.yaml -o out")
 }
 
 /// The rendered objects, as `kubectl get -o yaml` would print them in a list.
@@ -443,9 +444,9 @@ fn no_credential_is_in_any_output_and_equal_ones_can_be_distinguished_from_other
 #[test]
 fn what_no_source_shows_is_reported() {
     let shell = Shell::new();
-    shell.write("two.yaml", include_str!("../../blueprints/agentic-platform.yaml"));
+    shell.write("two.yaml", TWO_REGIONS);
     shell.run("render two.yaml -o out").exits(0);
-    let objects = shell.read("out/eu-west-1/kubernetes/l09-gateway.yaml");
+    let objects = shell.read("out/eu-west-1/kubernetes/api.yaml");
     shell.write("eu.yaml", &objects);
     let printed = shell
         .run("diff two.yaml --against eu.yaml --max-risk data-loss")
@@ -544,7 +545,7 @@ fn what_others_applied_is_reported_as_an_adoption() {
 #[test]
 fn more_records_than_the_budget_allows_stop_whatever_risk_is_allowed() {
     let shell = Shell::new();
-    shell.write("two.yaml", include_str!("../../blueprints/agentic-platform.yaml"));
+    shell.write("two.yaml", TWO_REGIONS);
     shell.run("render two.yaml -o out").exits(0);
     let mut records = Vec::new();
     for file in shell
@@ -756,7 +757,7 @@ fn only_kubernetes_names_the_datastores_that_it_leaves_out() {
 #[test]
 fn live_sources_that_do_not_answer_are_named() {
     let shell = Shell::new();
-    shell.write("two.yaml", include_str!("../../blueprints/agentic-platform.yaml"));
+    shell.write("two.yaml", TWO_REGIONS);
     for (flags, cause) in [
         (
             "--live --endpoint prometheus=http://x:c4n4ry@127.0.0.1:1",
@@ -802,7 +803,7 @@ fn live_sources_that_do_not_answer_are_named() {
 #[test]
 fn hostile_sources_end_nothing_and_smuggle_nothing() {
     let shell = Shell::new();
-    shell.write("two.yaml", include_str!("../../blueprints/agentic-platform.yaml"));
+    shell.write("two.yaml", TWO_REGIONS);
     // A chain of operators is a tree as deep as it is long.
     let chain = format!("a{}", " or a".repeat(10_000));
     let rules = serde_json::json!({"groups": [{"name": "g", "rules": [{"alert": "A", "expr": chain}]}]});

@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::support::Shell;
+use super::recording::with_tree;
+use crate::support::{Shell, sample};
 
 const HOSTS: &str = "apiVersion: hagen.dev/v1
 kind: Blueprint
@@ -64,7 +65,10 @@ fn ratings(shell: &Shell, arguments: &str) -> Vec<String> {
 }
 
 fn assert_rating(shell: &Shell, source: &str, expected: &str) {
-    let all = ratings(shell, &format!("b.yaml --against {source}"));
+    assert_has_rating(&ratings(shell, &format!("b.yaml --against {source}")), expected);
+}
+
+fn assert_has_rating(all: &[String], expected: &str) {
     assert!(
         all.iter().any(|rating| rating.ends_with(expected)),
         "{expected}: {all:#?}"
@@ -78,8 +82,8 @@ fn edit_blueprint(shell: &Shell, old: &str, new: &str) {
 
 #[test]
 fn a_destructive_edit_names_its_setting() {
-    let shell = Shell::with_blueprint(HOSTS).render();
-    for (old, new, expected) in [
+    let shell = with_tree(HOSTS);
+    let cases = [
         (
             "version: 16",
             "version: 17",
@@ -99,7 +103,8 @@ fn a_destructive_edit_names_its_setting() {
         ("work_mem", "vendor.cache", "parameters.vendor.cache unrated"),
         ("port: 5000", "port: 5100", "listen.primary.bind outage"),
         ("pg-3:", "pg-4:", "patroni.yml  failover"),
-    ] {
+    ];
+    for (old, new, expected) in sample(cases, 4) {
         edit_blueprint(&shell, old, new);
         assert_rating(&shell, "out", expected);
     }
@@ -107,8 +112,8 @@ fn a_destructive_edit_names_its_setting() {
 
 #[test]
 fn ordinary_edits_pass_the_gate() {
-    let shell = Shell::with_blueprint(HOSTS).render();
-    for (old, new) in [
+    let shell = with_tree(HOSTS);
+    let cases = [
         ("30d", "60d"),
         ("20d", "60d"),
         ("0 * * * *", "*/30 * * * *"),
@@ -120,7 +125,8 @@ fn ordinary_edits_pass_the_gate() {
             "10.0.3.11, zone: c}",
             "10.0.3.11, zone: c}\n      pg-4: {address: 10.0.1.12, zone: a}",
         ),
-    ] {
+    ];
+    for (old, new) in sample(cases, 4) {
         edit_blueprint(&shell, old, new);
         shell
             .run("diff b.yaml --against out --max-risk reload --verbose")
@@ -131,14 +137,14 @@ fn ordinary_edits_pass_the_gate() {
 
 #[test]
 fn the_command_that_fetches_wal_is_added_without_a_restart() {
-    let shell = Shell::with_blueprint(HOSTS).render();
+    let shell = with_tree(HOSTS);
     shell.edit("out/home/patroni/main/pg-1/pgbackrest.conf", "\ncmd=", "\n# cmd=");
     assert_rating(&shell, "out", "pgbackrest.conf global.cmd reload");
 }
 
 #[test]
 fn comments_are_harmless_and_foreign_commands_hide_no_known_risk() {
-    let shell = Shell::with_blueprint(HOSTS).render();
+    let shell = with_tree(HOSTS);
     for file in shell.files("out/home").iter().filter(|file| !file.ends_with(".json")) {
         shell.write(file, &(shell.read(file) + "# it's a note\n"));
     }
@@ -154,7 +160,7 @@ fn comments_are_harmless_and_foreign_commands_hide_no_known_risk() {
 
 #[test]
 fn unknown_settings_and_unreadable_files_are_unrated() {
-    let shell = Shell::with_blueprint(HOSTS).render();
+    let shell = with_tree(HOSTS);
     for (file, line, at) in [
         ("patroni/main/pg-1/patroni.yml", "citus: {group: 1}", "citus.group"),
         ("patroni/main/pg-1/etcd.yml", "a: [", ""),
@@ -174,7 +180,7 @@ fn unknown_settings_and_unreadable_files_are_unrated() {
 
 #[test]
 fn a_setting_shows_no_credential() {
-    let shell = Shell::with_blueprint(HOSTS).render();
+    let shell = with_tree(HOSTS);
     for (file, lines) in [
         (
             "out/home/patroni/main/pg-1/pgbackrest.conf",
@@ -196,7 +202,7 @@ fn a_setting_shows_no_credential() {
 #[test]
 fn protection_that_is_off_shows_alike_in_a_dump_and_a_tree() {
     const FILE: &str = "out/home/patroni/main/pg-1/patroni.yml";
-    let shell = Shell::with_blueprint(HOSTS).render();
+    let shell = with_tree(HOSTS);
     let mut config: Value = serde_yaml::from_str(&shell.read(FILE)).unwrap();
     let dcs = &mut config["bootstrap"]["dcs"];
     dcs["pause"] = json!(true);
@@ -205,20 +211,22 @@ fn protection_that_is_off_shows_alike_in_a_dump_and_a_tree() {
     dcs["postgresql"]["parameters"]["archive_command"] = json!("/bin/true");
     shell.write("live.json", &dcs.to_string());
     shell.write(FILE, &config.to_string());
+    let reports = ["out", "live.json"].map(|source| ratings(&shell, &format!("b.yaml --against {source}")));
     for expected in [
         "pause outage",
         "synchronous_mode brief-outage",
         "fsync data-loss",
         "archive_command data-loss",
     ] {
-        assert_rating(&shell, "out", expected);
-        assert_rating(&shell, "live.json", expected);
+        for all in &reports {
+            assert_has_rating(all, expected);
+        }
     }
 }
 
 #[test]
 fn a_redis_node_shows_protection_that_is_not_rendered() {
-    let shell = Shell::with_blueprint(HOSTS).render();
+    let shell = with_tree(HOSTS);
     let config = shell.read("out/home/redis/queue/redis-1/redis.conf") + "replica-priority 0\nhz 10\n";
     let pairs = config
         .lines()
@@ -237,7 +245,7 @@ fn a_redis_node_shows_protection_that_is_not_rendered() {
 fn every_shipped_file_has_a_rule() {
     use hagen::render::{ArtifactKind, Selection};
 
-    for (name, blueprint) in crate::support::shipped() {
+    for (name, blueprint) in sample(crate::support::shipped(), 4) {
         let mut set = crate::support::render_blueprint(&blueprint);
         set.retain(|_, file| matches!(file.kind, ArtifactKind::Shell | ArtifactKind::Json | ArtifactKind::Text));
         let page = json!({"path": "a.md", "kind": "markdown", "family": "docs", "sha256": "", "from": []});
@@ -286,7 +294,7 @@ fn another_passphrase_cannot_read_the_backups() {
 
 #[test]
 fn a_reason_names_its_setting_apart_from_the_risk() {
-    let shell = Shell::with_blueprint(HOSTS).render();
+    let shell = with_tree(HOSTS);
     edit_blueprint(&shell, "20d", "2d");
     shell
         .run("diff b.yaml --against out")

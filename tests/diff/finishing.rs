@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::recording::with_tree;
 use crate::support::Shell;
 
 const SAMPLE: &str = include_str!("../../examples/guides/change/blueprint.yaml");
@@ -13,7 +14,7 @@ const PATRONI: &str = "`home/patroni/main/roll.sh`";
 
 /// Renders the blueprint, makes the edits, and checks the report.
 fn expect_report(blueprint: &str, edits: &[(&str, &str)], risk: &str, advice: &str) {
-    let shell = Shell::with_blueprint(blueprint).render();
+    let shell = with_tree(blueprint);
     for (old, new) in edits {
         shell.edit("b.yaml", old, new);
     }
@@ -80,7 +81,7 @@ fn render_refuses_another_size_of_etcd() {
 
 #[test]
 fn render_refuses_another_version_or_consensus_store() {
-    let shell = Shell::with_blueprint(SAMPLE).render();
+    let shell = with_tree(SAMPLE);
     for (old, new, advice) in [
         ("version: 17", "version: 18", "`postgres.main.version: 17`"),
         ("{kind: kubernetes}", ETCD, "`postgres.main.consensus.kind: kubernetes`"),

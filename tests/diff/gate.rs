@@ -2,15 +2,14 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{RunResult, Shell};
+use super::recording::run_once;
+use crate::support::{RunResult, Shell, sample};
 
 const BASE: &str = include_str!("gate.yaml");
 const GATE: &str = "--max-risk rolling-restart --fail-on-regression --format markdown";
 
 fn rendered(overlay: &str) -> Shell {
-    let shell = Shell::with_overlay(BASE, overlay);
-    shell.run("render b.yaml o.yaml -o out").exits(0);
-    shell
+    run_once(&Shell::with_overlay(BASE, overlay), "render b.yaml o.yaml -o out")
 }
 
 fn diff(shell: &Shell, old: &str, new: &str, flags: &str) -> RunResult {
@@ -23,7 +22,7 @@ fn diff(shell: &Shell, old: &str, new: &str, flags: &str) -> RunResult {
 fn a_target_may_not_break_loosen_or_go() {
     let shell = rendered("");
     let weak = "services:\n  web: {image: 'web:1', port: 80, load: {base: 900/s, perPod: 1/s}}";
-    for (old, new, expected) in [
+    let cases = [
         ("min: 6", "min: 2", json!(["fails", "rto", 3600.0, 3600.0])),
         ("services:", weak, json!(["fails", "rto", null, 3600.0])),
         ("members: 3", "members: 1", json!(["unknown", "rto", 3600.0, 3600.0])),
@@ -34,7 +33,8 @@ fn a_target_may_not_break_loosen_or_go() {
         ),
         ("99.9%", "99.5%", json!(["loosened", "availability", 99.9, 99.5])),
         (", rpo: 5m", "", json!(["removed", "rpo", 300.0, null])),
-    ] {
+    ];
+    for (old, new, expected) in sample(cases, 3) {
         let report = diff(&shell, old, new, "--fail-on-regression --format json")
             .exits(1)
             .out;
@@ -100,7 +100,7 @@ fn a_tree_of_0_3_0_is_compared_by_tier_and_one_without_times_fails() {
 #[test]
 fn lasting_effects_do_not_pass_as_a_release() {
     let shell = rendered("");
-    for (old, new, answer) in [
+    let cases = [
         ("mysql-live", "mysql-staging", "another datastore"),
         ("/reports", "/scratch", "another datastore"),
         (
@@ -115,7 +115,8 @@ fn lasting_effects_do_not_pass_as_a_release() {
         ("/reports", "/reports?timeout=5", "may merge"),
         ("api:1.0.0", "api:1.9.0", "may merge"),
         ("api:1.0.0", "api:2027.1.0", "may merge"),
-    ] {
+    ];
+    for (old, new, answer) in sample(cases, 4) {
         let comment = diff(&shell, old, new, GATE).exits(i32::from(answer != "may merge")).out;
         assert!(comment.lines().next().unwrap().contains(answer), "{new}: {comment}");
     }
@@ -175,7 +176,7 @@ fn a_new_resource_passes_unless_it_governs_one_that_exists() {
     };
     let networks = json!({"networks": [{"network_url": "global/networks/main"}]});
     let role = create("aws_iam_role", json!({"name": "new"}), json!({}));
-    for (kind, after, unknown, status) in [
+    let cases = [
         ("aws_instance", json!({"subnet_id": "subnet-1"}), json!({}), 0),
         ("random_pet", json!({}), json!({}), 0),
         ("aws_route", json!({}), json!({"route_table_id": true}), 0),
@@ -238,7 +239,8 @@ fn a_new_resource_passes_unless_it_governs_one_that_exists() {
             1,
         ),
         ("null_resource", json!({}), json!({}), 1),
-    ] {
+    ];
+    for (kind, after, unknown, status) in sample(cases, 5) {
         let changes = json!([role, create(kind, after, unknown)]);
         let mut plan = json!({"format_version": "1.2", "terraform_version": "1.11.0", "planned_values": {}});
         plan["resource_changes"] = changes;

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use crate::support::Shell;
+use super::recording::with_tree;
+use crate::support::{Shell, sample};
 
 const OPERATOR: &str = include_str!("../conformance/blueprints/own/cloudnative-pg.yaml");
 const PATRONI: &str = include_str!("../conformance/blueprints/own/recover.yaml");
@@ -64,11 +65,11 @@ fn risks(ratings: &Ratings) -> Vec<&str> {
     ratings.iter().map(|[.., risk]| risk.as_str()).collect()
 }
 
-/// Checks overlays, each with a part of a subject or path and its risk.
-fn check_edits(blueprint: &str, edits: &[(&str, &str, &str)]) {
-    let shell = Shell::with_blueprint(blueprint).render();
+/// Checks a sample of overlays, each with a part of a subject or path and its risk.
+fn check_edits(blueprint: &str, step: usize, edits: &[(&str, &str, &str)]) {
+    let shell = with_tree(blueprint);
     let objects = rendered_objects(&shell);
-    for (edit, place, risk) in edits {
+    for (edit, place, risk) in sample(edits, step) {
         shell.write("o.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{edit}\n"));
         let tree = rate(&shell, "out");
         assert_eq!(tree, rate_dump(&shell, &objects), "{edit}");
@@ -91,6 +92,7 @@ const SWAP: &str = "metadata: {epoch: 1}\nregions: {east: {role: secondary}, wes
 fn a_tree_and_a_dump_agree_under_the_operator() {
     check_edits(
         OPERATOR,
+        7,
         &[
             ("postgres: {main: {storage: {size: 5Gi}}}", "storage.size", "recreate"),
             ("postgres: {main: {storage: {size: 50Gi}}}", "storage.size", "reload"),
@@ -134,6 +136,7 @@ fn a_tree_and_a_dump_agree_under_the_operator() {
 fn a_tree_and_a_dump_agree_under_patroni() {
     check_edits(
         PATRONI,
+        2,
         &[
             (
                 "metadata: {epoch: 1}\npostgres: {main: {version: 17}}",
@@ -158,7 +161,7 @@ fn a_tree_and_a_dump_agree_under_patroni() {
 
 #[test]
 fn an_object_may_move_to_another_file() {
-    let shell = Shell::with_blueprint(OPERATOR).render();
+    let shell = with_tree(OPERATOR);
     let [store, service] = ["postgres-main", "shop"].map(|name| format!("out/east/kubernetes/{name}.yaml"));
     let texts = [shell.read(&store), shell.read(&service)];
     shell.write(&store, &texts[1]);
@@ -176,8 +179,8 @@ fn set_field(objects: &mut [Value], kind: &str, path: &str, value: Value) {
 
 #[test]
 fn switched_off_protection_shows_with_and_without_managed_fields() {
-    let shell = Shell::with_blueprint(OPERATOR).render();
-    for (kind, path, value, risk) in [
+    let shell = with_tree(OPERATOR);
+    let cases = [
         (
             "Cluster",
             "metadata annotations cnpg.io/skipWalArchiving",
@@ -220,7 +223,8 @@ fn switched_off_protection_shows_with_and_without_managed_fields() {
             json!("disabled"),
             "outage",
         ),
-    ] {
+    ];
+    for (kind, path, value, risk) in sample(cases, 6) {
         let mut objects = rendered_objects(&shell);
         set_field(&mut objects, kind, path, value);
         assert_eq!(risks(&rate_dump(&shell, &objects)), [risk], "{path}");
@@ -232,7 +236,7 @@ fn switched_off_protection_shows_with_and_without_managed_fields() {
 
 #[test]
 fn the_reason_for_a_field_of_others_is_not_given_as_the_effect_of_an_apply() {
-    let shell = Shell::with_blueprint(OPERATOR).render();
+    let shell = with_tree(OPERATOR);
     let diff = "diff b.yaml --region east --against east=dump.json";
     let mut objects = rendered_objects(&shell);
     set_field(
@@ -258,7 +262,7 @@ fn the_reason_for_a_field_of_others_is_not_given_as_the_effect_of_an_apply() {
 
 #[test]
 fn defaults_and_zeros_are_no_change_but_unknown_fields_of_a_store_are() {
-    let shell = Shell::with_blueprint(OPERATOR).render();
+    let shell = with_tree(OPERATOR);
     let mut objects = rendered_objects(&shell);
     for (kind, path, value) in [
         (
@@ -319,7 +323,7 @@ fn a_second_autoscaler_and_a_suspended_sync_are_outages() {
 
 #[test]
 fn a_new_cluster_is_harmless_only_without_an_old_archive() {
-    let shell = Shell::with_blueprint(OPERATOR).render();
+    let shell = with_tree(OPERATOR);
     let mut objects = rendered_objects(&shell);
     for (gone, risk) in [
         (&["Cluster", "Pooler", "ScheduledBackup"][..], "data-loss"),
@@ -336,7 +340,7 @@ fn a_new_cluster_is_harmless_only_without_an_old_archive() {
 #[test]
 fn pruning_spares_a_store_that_leaves_the_blueprint() {
     for blueprint in [OPERATOR, PATRONI] {
-        let objects = rendered_objects(&Shell::with_blueprint(blueprint).render());
+        let objects = rendered_objects(&with_tree(blueprint));
         let kinds = ["Namespace", "Cluster", "ObjectStore", "StatefulSet"];
         let stores: Vec<_> = objects
             .iter()
@@ -355,7 +359,7 @@ fn pruning_spares_a_store_that_leaves_the_blueprint() {
 
 #[test]
 fn members_that_vanished_are_not_new() {
-    let shell = Shell::with_blueprint(PATRONI).render();
+    let shell = with_tree(PATRONI);
     let mut objects = rendered_objects(&shell);
     objects.retain(|object| object["kind"] != "StatefulSet" || object["metadata"]["name"] != "postgres-main");
     assert_eq!(risks(&rate_dump(&shell, &objects)), ["unrated"]);

@@ -116,7 +116,7 @@ fn start_tls_server(shell: &Shell) -> RecordingServer {
 }
 
 pub(super) fn with_platform() -> Shell {
-    let shell = Shell::with_blueprint(include_str!("../../blueprints/agentic-platform.yaml"));
+    let shell = Shell::with_blueprint(include_str!("two-regions.yaml"));
     shell.write(
         ".aws/config",
         "[default]\naws_access_key_id = a\naws_secret_access_key = b\n",

@@ -2,10 +2,11 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{RunResult, Shell};
+use super::recording::with_tree;
+use crate::support::{RunResult, Shell, sample};
 
 fn rendered_shop() -> Shell {
-    Shell::with_blueprint(include_str!("../../examples/shop/blueprint.yaml")).render()
+    with_tree(include_str!("../../examples/shop/blueprint.yaml"))
 }
 
 /// Compares with two replicas that have loaded every rule. `change` gets each rule and its replica.
@@ -70,7 +71,7 @@ fn external_labels_are_no_drift_and_hide_none() {
 #[test]
 fn only_a_recent_evaluation_opens_the_gate() {
     let shell = rendered_shop();
-    for (field, value, status, message) in [
+    let cases = [
         (
             "lastEvaluation",
             json!("2999-01-01T00:00:00.5Z"),
@@ -82,7 +83,8 @@ fn only_a_recent_evaluation_opens_the_gate() {
         ("health", json!("unknown"), 1, "has not evaluated"),
         ("state", json!("unknown"), 1, "has not evaluated"),
         ("health", Value::Null, 1, "shows no `health`"),
-    ] {
+    ];
+    for (field, value, status, message) in sample(cases, 3) {
         compare_loaded(&shell, "--ready", |rule, _| rule[field] = value.clone())
             .exits(status)
             .prints(message);

@@ -16,6 +16,7 @@ mod manifests;
 mod migration;
 mod moves;
 mod ready;
+pub(crate) mod recording;
 mod redirects;
 mod resharding;
 mod retries;

@@ -5,9 +5,27 @@ use serde_json::{Value, json};
 
 use crate::support::Shell;
 
+const POSTGRES: &str = "
+postgres:
+  main:
+    image: example.com/patroni:16.4
+    members: 3
+    replication: synchronous
+    consensus: {kind: etcd, image: example.com/etcd:3.5}
+    router: {image: example.com/haproxy:3.0}
+    pool: {kind: none}
+    storage: {size: 20Gi}
+    backup: {full: '0 2 * * *', to: [backup.store]}
+    crossRegion:
+      to: [eu-west-1]
+      endpoints: {us-east-1: us.db.example.com, eu-west-1: eu.db.example.com}
+backup:
+  store: {kind: s3, bucket: shop-backups, region: us-west-2}
+";
+
 /// A system whose objects run as rendered, with every member ready and a backup of the far future. `change` spoils it.
 fn with_deployed_state(change: impl Fn(&mut Value)) -> Shell {
-    let shell = Shell::with_blueprint(include_str!("../../blueprints/agentic-platform.yaml"));
+    let shell = Shell::with_blueprint(&[include_str!("two-regions.yaml"), POSTGRES].concat());
     let printed = shell.run("render b.yaml --stdout --region us-east-1").exits(0).out;
     let objects = serde_yaml::Deserializer::from_str(&printed).map(|document| Value::deserialize(document).unwrap());
     let running = objects.filter(Value::is_object).map(|mut object| {

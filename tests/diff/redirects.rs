@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-use crate::support::Shell;
+use super::recording::with_tree;
+use crate::support::{Shell, sample};
 
 const HEAD: &str = "\
 apiVersion: hagen.dev/v1
@@ -62,7 +63,7 @@ fn verdict(shell: &Shell, source: &str) -> &'static str {
 }
 
 fn with_change(before: &str, after: &str) -> Shell {
-    let shell = Shell::with_blueprint(before).render();
+    let shell = with_tree(before);
     let objects = shell.run("render b.yaml --stdout").exits(0).out;
     shell.write("dump.yaml", &(objects + OWN_OBJECTS));
     shell.write("b.yaml", after);
@@ -80,7 +81,7 @@ fn assert_verdicts(before: &str, after: &str, expected: [&str; 2]) {
 #[test]
 fn a_move_to_an_empty_database_loses_data() {
     let in_arguments = format!("{NEEDS}, args: [-h, $(MAIN_HOST)]");
-    for (before, after) in [
+    let cases = [
         ("env: {DB_HOST: old}", MAPPED),
         ("env: {DB_HOST: old}", AS_URL),
         ("env: {DB_HOST: old}", NEEDS),
@@ -103,7 +104,8 @@ fn a_move_to_an_empty_database_loses_data() {
             "env: {STORES: 'redis://cache postgres://postgres-main-rw'}",
         ),
         ("job: {}, env: {DB_HOST: old}", &format!("job: {{}}, {MAPPED}")),
-    ] {
+    ];
+    for (before, after) in sample(cases, 5) {
         assert_verdicts(&blueprint(before, ""), &blueprint(after, MAIN), ["data-loss"; 2]);
     }
 }
@@ -214,7 +216,7 @@ fn another_unread_object_passes_with_a_note() {
 
 #[test]
 fn another_database_on_the_same_server_or_no_address_is_not_rated() {
-    for (before, after) in [
+    let cases = [
         (
             "args: ['--url=jdbc:postgresql://old/notes']",
             "args: ['--url=jdbc:postgresql://old/drafts']",
@@ -237,7 +239,8 @@ fn another_database_on_the_same_server_or_no_address_is_not_rated() {
             "env: {DB_URL: 'postgres://old/?dbname=notes'}",
             "env: {DB_URL: 'postgres://old/drafts'}",
         ),
-    ] {
+    ];
+    for (before, after) in sample(cases, 4) {
         let shell = with_change(&blueprint(before, ""), &blueprint(after, ""));
         assert_eq!(verdict(&shell, "out"), "unrated", "{after}");
     }

@@ -2,13 +2,14 @@
 
 use serde_json::Value;
 
+use super::recording::with_tree;
 use crate::support::Shell;
 
 const GATE: &str = "diff b.yaml --against out --max-risk reload";
 
 /// A tree whose Cluster has two fields that no rule knows.
 fn tree_with_unknown_fields() -> Shell {
-    let shell = Shell::with_blueprint(include_str!("../../blueprints/minimal.yaml")).render();
+    let shell = with_tree(include_str!("../../blueprints/minimal.yaml"));
     shell.edit(
         "out/home/kubernetes/postgres-main.yaml",
         "  instances: 3\n",
@@ -75,7 +76,7 @@ fn accepting_a_file_does_not_accept_its_known_risks() {
 
 #[test]
 fn a_script_in_a_config_map_is_accepted_by_its_key() {
-    let shell = Shell::with_blueprint(include_str!("../../blueprints/minimal.yaml")).render();
+    let shell = with_tree(include_str!("../../blueprints/minimal.yaml"));
     shell.edit(
         "out/home/kubernetes/postgres-main.verify.yaml",
         "  verify.sh: |\n",

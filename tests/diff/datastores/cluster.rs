@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::process::{Command, Stdio};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -30,6 +30,15 @@ fn text(value: &Value) -> &str {
 
 impl FakeCluster {
     pub(super) fn as_rendered() -> Self {
+        static RENDERED: LazyLock<FakeCluster> = LazyLock::new(FakeCluster::render);
+        Self {
+            // A clone would share its log of requests with the other tests.
+            requests: Arc::default(),
+            ..RENDERED.clone()
+        }
+    }
+
+    fn render() -> Self {
         let shell = Shell::with_blueprint(include_str!("blueprint.yaml"));
         shell.run("render b.yaml -o out").exits(0);
         let mut objects = Vec::new();
