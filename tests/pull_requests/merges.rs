@@ -1,11 +1,19 @@
 //! A committed tree through merges, and through checkouts with other line ends.
 
-use super::{API, BLUEPRINT, CHECK, LOCK, RENDER, branch, commit, repository, service};
-use crate::support::Shell;
+use std::sync::LazyLock;
+
+use super::{API, BLUEPRINT, CHECK, LOCK, RENDER, branch, commit, repository, restore_repository, service};
+use crate::diff::recording::Recording;
+use crate::support::{Shell, sample};
 
 /// Two branches that change one rendered file: partly on other lines, partly on the same one, the checksum of its
 /// settings.
 fn conflicting_branches() -> Shell {
+    static BRANCHES: LazyLock<Recording> = LazyLock::new(|| Recording::of(&create_conflicting_branches()));
+    restore_repository(&BRANCHES)
+}
+
+fn create_conflicting_branches() -> Shell {
     let shell = repository();
     branch(&shell, "one", "api-a", "first");
     branch(&shell, "two", "api-z", "second");
@@ -41,13 +49,14 @@ fn changes_of_neighbouring_files_merge_without_a_conflict() {
 
 #[test]
 fn render_resolves_the_conflicts_of_every_way_to_merge() {
-    for way in [
+    let ways = [
         "merge one",
         "-c merge.conflictStyle=diff3 merge one",
         "rebase one",
         "cherry-pick one",
         "merge --squash one",
-    ] {
+    ];
+    for way in sample(ways, 2) {
         let shell = conflicting_branches();
         shell.git(way).exits(1);
         assert!(

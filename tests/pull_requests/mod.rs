@@ -4,6 +4,9 @@ mod comments;
 mod merges;
 mod reports;
 
+use std::sync::LazyLock;
+
+use crate::diff::recording::Recording;
 use crate::support::Shell;
 
 const BLUEPRINT: &str = "ha/blueprint.yaml";
@@ -30,6 +33,18 @@ fn blueprint() -> String {
 
 /// A repository whose `main` has the blueprint and its tree.
 fn repository() -> Shell {
+    static REPOSITORY: LazyLock<Recording> = LazyLock::new(|| Recording::of(&create_repository()));
+    restore_repository(&REPOSITORY)
+}
+
+fn restore_repository(recording: &Recording) -> Shell {
+    let shell = recording.restore();
+    // The index has the times of the original files.
+    shell.git("update-index --refresh").exits(0);
+    shell
+}
+
+fn create_repository() -> Shell {
     let shell = Shell::new();
     shell.git("init -q").exits(0);
     shell.write(BLUEPRINT, &blueprint());
