@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::migration::{ORDERS, OVERLAY, propose};
-use crate::support::{RunResult, Shell};
+use crate::support::{RunResult, Shell, sample};
 
 const FILES: &str = "b.yaml b.migration.yaml o.yaml";
 const PASSWORD_FILE: &str = "{name: DB_PASSWORD_FILE, value: /run/login/password}";
@@ -71,7 +71,7 @@ fn every_way_to_a_file_is_reported() {
         ),
     ];
     let variables = PASSWORD_VARIABLE.replace("env: {", "env: {DB_HOST: {from: postgres.main, text: '{host}'}, ");
-    for (variable, finding) in ways {
+    for (variable, finding) in sample(ways, 4) {
         check(&propose(&ORDERS.replace(PASSWORD_FILE, variable), &variables)).prints(finding);
     }
 

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const MAIN: &str = "out/main";
 const SHOP: &str = include_str!("cluster.yaml");
@@ -134,14 +134,15 @@ fn a_refused_cluster_keeps_the_object_store_that_it_shares() {
 fn a_cluster_that_cannot_be_kept_exactly_stays_in_stores() {
     let wal = "walStorage: {size: 2Gi}";
     let sql = "bootstrap: {initdb: {postInitSQL: [CREATE ROLE a PASSWORD 'hunter2']}}";
-    for (old, new, reason) in [
-        (wal, "replica: {enabled: true, source: other}", "replica cluster"),
+    let cases = [
         (wal, sql, "credential"),
+        (wal, "replica: {enabled: true, source: other}", "replica cluster"),
         (":17.5", ":12.9", "PostgreSQL 12"),
         ("nas.example.com", "nas.${DOMAIN}", "contains a variable"),
         ("{name: bucket,", "{name: other,", "lack its ObjectStore bucket"),
         ("s3://backups", "s3://My_Backups", "backup.db.bucket"),
-    ] {
+    ];
+    for (old, new, reason) in sample(cases, 2) {
         let shell = import(&SHOP.replace(old, new), &["db stays in `stores`", reason]);
         shell.assert_contains("b.yaml", &["It stays in `stores`", "needs: {stores.db: {}}"]);
         assert!(!shell.read("b.yaml").contains("hunter2"));

@@ -114,7 +114,7 @@ fn the_proposed_backups_follow_the_objectives() {
     ];
     for (objectives, expected) in cases {
         let shell = Shell::new();
-        shell.write("in.yaml", SOURCES);
+        shell.write("in.yaml", ORDERS);
         shell.run(&format!("{IMPORT} {objectives}")).exits(0);
         shell.assert_contains(OVERLAY, &[expected]);
 

@@ -1,7 +1,7 @@
 //! The host, the version and the parameters that `hagen import` proposes for the source of a migration.
 
 use super::migration::{ORDERS, OVERLAY, propose};
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const FILES: &str = "b.yaml b.migration.yaml o.yaml";
 const DATABASE: &str = "- {name: POSTGRES_DB, value: shop}";
@@ -22,10 +22,10 @@ fn no_client_gets_a_service_that_also_leads_to_standbys() {
         shell.run(&format!("validate {FILES}")).exits(0);
         shell.run(&format!("check {FILES}"))
     };
-    for host in ["orders", "orders.default.svc", "orders-hl"] {
+    for host in sample(["orders", "orders.default.svc", "orders-hl"], 3) {
         with_host(host).prints(SHARED);
     }
-    for host in ["orders-1.orders-hl", "orders-primary"] {
+    for host in sample(["orders-1.orders-hl", "orders-primary"], 2) {
         with_host(host).lacks("to standbys");
     }
     with_host("orders-read").prints("seems to lead to standbys");
