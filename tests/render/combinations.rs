@@ -11,6 +11,8 @@ use hagen::verify::verify;
 use rayon::prelude::*;
 use serde_json::Value;
 
+use crate::support::sample;
+
 /// The number of variants of each blueprint, and of changes tried for each variant.
 const ROUNDS: u64 = 6;
 const CHANGES: usize = 60;
@@ -140,7 +142,7 @@ fn what_is_valid_can_be_rendered() {
         let first = printed.iter().take(3).cloned().collect::<Vec<_>>().join("\n");
         (!printed.is_empty()).then(|| format!("{}\n{document}", first))
     };
-    let refused: Vec<String> = all.into_par_iter().filter_map(refused).collect();
+    let refused: Vec<String> = sample(all, 7).into_par_iter().filter_map(refused).collect();
     assert!(
         refused.is_empty(),
         "{} of them\n{}",

@@ -155,20 +155,24 @@ fn no_template_gets_an_unused_variable() {
         collect_used_names(path, &texts, &mut names);
         names
     };
+    let used: BTreeMap<&String, Words> = seen.keys().map(|path| (path, read_by(path))).collect();
     // Templates share a context, or the part that several contexts have in common: then it is enough that one of them
     // reads it.
     let one_in_other = |a: &Words, b: &Words| (a.len() > 2 && a.is_subset(b)) || (b.len() > 2 && b.is_subset(a));
     let kin = |one: &String, other: &String| seen[one].iter().any(|a| seen[other].iter().any(|b| one_in_other(a, b)));
+    let kin_of = |path: &String| Vec::from_iter(seen.keys().filter(|other| kin(path, other)));
+    let relatives: BTreeMap<&String, Vec<&String>> = seen.keys().map(|path| (path, kin_of(path))).collect();
     let mut faults = BTreeSet::new();
     for (path, contexts) in &seen {
         let mut family = BTreeSet::from([path]);
-        while let Some(next) = seen
-            .keys()
-            .find(|next| !family.contains(next) && family.iter().any(|own| kin(own, next)))
+        while let Some(&next) = family
+            .iter()
+            .flat_map(|own| &relatives[own])
+            .find(|next| !family.contains(*next))
         {
             family.insert(next);
         }
-        let names: Words = family.into_iter().flat_map(read_by).collect();
+        let names: BTreeSet<&String> = family.into_iter().flat_map(|member| &used[member]).collect();
         let known = |word: &str| OF_ALL.contains(&word) || INSIDE.contains(&word) || EARLIER.contains(&word);
         let unread = contexts
             .iter()

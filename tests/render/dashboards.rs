@@ -7,7 +7,7 @@ use hagen::render::{ArtifactSet, Engine, Family, Selection, render};
 use hagen::verify::verify;
 use serde_json::{Value, json};
 
-use crate::support::{blueprint, load_blueprint};
+use crate::support::{blueprint, load_blueprint, sample};
 
 const HOSTS: &str = "tests/conformance/blueprints/own/alerts-live.yaml";
 const SENTINEL: &str = "tests/conformance/blueprints/redis-sentinel-kubernetes.yaml";
@@ -57,11 +57,11 @@ fn the_switch_decides_over_files_and_pages() {
 fn every_kind_of_system_gets_valid_panels_and_links() {
     let others =
         ["hosts-async", "kubernetes-files", "logical", "low-objective"].map(|name| format!("tests/alerts/{name}.yaml"));
-    for path in others
+    let paths = others
         .iter()
         .map(String::as_str)
-        .chain([HOSTS, SENTINEL, "blueprints/agentic-platform.yaml"])
-    {
+        .chain([HOSTS, SENTINEL, "blueprints/agentic-platform.yaml"]);
+    for path in sample(paths, 4) {
         let mut blueprint = load_blueprint(path, None);
         blueprint.spec.monitoring.as_mut().unwrap().dashboards = true;
         let set = tree(&blueprint);
@@ -120,7 +120,12 @@ fn a_large_system_has_small_files() {
         cluster.name = format!("zz-{number}");
         blueprint.postgres.push(cluster.clone());
     }
-    let set = tree(&blueprint);
+    let selection = Selection {
+        only: vec![Family::Alerts],
+        regions: vec!["us-east-1".to_owned()],
+        ..Selection::default()
+    };
+    let set = render(&blueprint, &Engine::embedded().unwrap(), &selection).unwrap();
     let services = &set["us-east-1/dashboards/services.json"].text;
     assert!(
         services.len() < 40_000 && services.contains("zz-service-999"),

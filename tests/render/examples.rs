@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use hagen::blueprint::load::{Input, parse};
-use hagen::render::{ArtifactSet, Engine, Selection, render};
+use hagen::render::ArtifactSet;
 
-use crate::support::{fixture, render_file};
+use crate::support::{fixture, load_blueprint, render_file, render_once, sample};
 
 /// The directory in `tests/golden`, the blueprint, and the path prefixes to keep. Release digests cover whole trees.
 const EXCERPTS: [(&str, &str, &[&str]); 6] = [
@@ -167,15 +167,13 @@ fn every_file_that_a_page_names_is_there() {
         "tests/conformance/blueprints",
         "tests/blueprints/pages",
     ];
-    for entry in directories
+    let paths = directories
         .iter()
         .flat_map(|directory| walkdir::WalkDir::new(root.join(directory)).sort_by_file_name())
-    {
-        let path = entry.unwrap().into_path();
-        let is_yaml = path.extension().is_some_and(|extension| extension == "yaml");
-        if !is_yaml || path.components().any(|part| part.as_os_str() == "expected") {
-            continue;
-        }
+        .map(|entry| entry.unwrap().into_path())
+        .filter(|path| path.extension().is_some_and(|extension| extension == "yaml"))
+        .filter(|path| path.components().all(|part| part.as_os_str() != "expected"));
+    for path in sample(paths, 5) {
         let text = std::fs::read_to_string(&path).unwrap();
         let files = parse(vec![Input {
             name: path.display().to_string(),
@@ -185,7 +183,7 @@ fn every_file_that_a_page_names_is_there() {
         let Some(blueprint) = files.load(0, None).blueprint else {
             continue;
         };
-        let set = render(&blueprint, &Engine::embedded().unwrap(), &Selection::default()).unwrap();
+        let set = render_once(&blueprint);
         missing.extend(
             dangling_paths(&set)
                 .into_iter()
@@ -294,7 +292,7 @@ fn every_shipped_blueprint_renders_in_every_environment() {
         }])
         .environments(0);
         for environment in std::iter::once(None).chain(environments.iter().map(|e| Some(e.as_str()))) {
-            let files = render_file(&path, environment);
+            let files = render_once(&load_blueprint(path.to_str().unwrap(), environment));
             assert!(files.contains_key("README.md") && files.len() > 5, "{}", path.display());
         }
     }

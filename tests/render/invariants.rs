@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hagen::blueprint::Blueprint;
 use hagen::blueprint::raw::Topology;
-use hagen::render::{ArtifactKind, ArtifactSet, Engine, Selection, render};
+use hagen::render::{ArtifactKind, ArtifactSet};
 use hagen::rules::Group;
 use hagen::rules::elsewhere::{self, Why};
 
-use crate::support::shipped;
+use crate::support::{render_once, shipped};
 
 /// Returns the violations in a rendered tree. Rules find some of them in hand-written files, too.
 type Invariant = fn(&Blueprint, &ArtifactSet) -> Vec<String>;
@@ -28,10 +28,9 @@ const INVARIANTS: [(&str, Invariant); 10] = [
 
 #[test]
 fn what_only_hagen_could_get_wrong_it_gets_right() {
-    let engine = Engine::embedded().unwrap();
     let mut wrong = Vec::new();
     for (name, blueprint) in shipped() {
-        let set = render(&blueprint, &engine, &Selection::default()).unwrap();
+        let set = render_once(&blueprint);
         for (id, holds) in INVARIANTS {
             wrong.extend(
                 holds(&blueprint, &set)
@@ -257,10 +256,9 @@ fn every_region_is_rendered(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<Str
 
 #[test]
 fn no_tool_deletes_data_that_left_its_repository() {
-    let engine = Engine::embedded().unwrap();
     let mut seen = BTreeSet::new();
     for (name, blueprint) in shipped() {
-        for artifact in render(&blueprint, &engine, &Selection::default()).unwrap().values() {
+        for artifact in render_once(&blueprint).values() {
             for object in artifact.text.split("\n---\n") {
                 let Some(kind) = ["StatefulSet", "Namespace"]
                     .into_iter()

@@ -7,11 +7,11 @@ use std::path::Path;
 use hagen::blueprint::Blueprint;
 use hagen::blueprint::explain::explain;
 use hagen::plan::{Component, Flow, Id, Kind, Maker, Peer, Plan, Program, RegionPlan, Runs};
-use hagen::render::{Artifact, ArtifactKind, Engine, Selection, render};
+use hagen::render::{Artifact, ArtifactKind};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::support::{blueprint, load_blueprint, shipped};
+use crate::support::{blueprint, load_blueprint, render_once, sample, shipped};
 
 /// The shipped blueprints, the examples, and those that the real programs run.
 fn blueprints() -> Vec<(String, Blueprint)> {
@@ -195,10 +195,9 @@ fn compare_records(plan: &Plan<'_>, files: &[&Artifact], at: &str) {
 
 #[test]
 fn the_plan_names_what_is_rendered() {
-    let engine = Engine::embedded().unwrap();
-    for (name, blueprint) in blueprints() {
+    for (name, blueprint) in sample(blueprints(), 4) {
         let plan = Plan::new(&blueprint);
-        let set = render(&blueprint, &engine, &Selection::default()).unwrap();
+        let set = render_once(&blueprint);
         let alerts = plan.alerts();
         for here in &plan.regions {
             let at = format!("{name}, {}", here.region.name);

@@ -1,6 +1,6 @@
 //! `topology: standalone`. `tests/broken/750-standalone-redis.yaml` has the refusals.
 
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const BASE: &str = include_str!("../../examples/redis-standalone/blueprint.yaml");
 
@@ -13,13 +13,14 @@ fn edited(before: &str, after: &str) -> Shell {
 
 #[test]
 fn the_use_decides_whether_the_server_has_a_volume() {
-    for (fields, kind, setting) in [
+    let cases = [
         ("use: cache", "Deployment", "appendonly no"),
         ("use: pubsub", "Deployment", "appendonly no"),
         ("use: sessions", "StatefulSet", "appendonly yes"),
         ("storage: {size: 2Gi}", "StatefulSet", "appendonly yes"),
         ("persistence: {appendFsync: never}", "StatefulSet", "save 3600 1"),
-    ] {
+    ];
+    for (fields, kind, setting) in sample(cases, 3) {
         let shell = Shell::with_overlay(BASE, &format!("redis: {{pages: {{{fields}}}}}")).render();
         assert_eq!(shell.object("out/home", kind, "redis-pages")["spec"]["replicas"], 1);
         let configuration = shell.object("out/home", "ConfigMap", "redis-pages");
@@ -67,7 +68,7 @@ fn its_manual_describes_nothing_that_it_lacks() {
 fn another_form_is_refused_and_rated_as_data_loss() {
     let forms = ["use: cache", "use: queue", "topology: cluster"].map(|it| format!("redis: {{pages: {{{it}}}}}"));
     for before in &forms {
-        for after in forms.iter().filter(|after| *after != before) {
+        for after in sample(forms.iter().filter(|after| *after != before), 2) {
             let shell = edited(before, after);
             shell
                 .run("diff b.yaml o.yaml --against out")

@@ -6,13 +6,13 @@ use hagen::blueprint::Blueprint;
 use hagen::render::{ArtifactKind, ArtifactSet, Engine, Selection, render};
 use hagen::verify::{Node, Value, skeleton, verify, yaml};
 
-use crate::support::{blueprint, render_blueprint, shipped};
+use crate::support::{blueprint, is_full_sweep, render_once, sample, shipped};
 
 #[test]
 fn what_is_rendered_from_the_shipped_blueprints_is_accepted() {
     let mut faults = Vec::new();
     for (name, blueprint) in shipped() {
-        let set = render_blueprint(&blueprint);
+        let set = render_once(&blueprint);
         assert!(set.len() > 5, "{name}");
         let verified = verify(&blueprint, &set, &Selection::default());
         faults.extend(verified.problems.iter().map(|problem| format!("{name}: {problem}")));
@@ -22,7 +22,7 @@ fn what_is_rendered_from_the_shipped_blueprints_is_accepted() {
 
 #[test]
 fn a_part_of_the_output_is_accepted_by_itself() {
-    for (name, blueprint) in shipped() {
+    for (name, blueprint) in sample(shipped(), 4) {
         let engine = Engine::embedded().unwrap();
         let primary = blueprint.primary().name.clone();
         let selection = Selection {
@@ -52,8 +52,8 @@ fn is_equivalent(a: &Node<'_>, b: &Node<'_>) -> bool {
 #[test]
 fn the_fast_reader_and_the_full_one_see_the_same_in_every_rendered_file() {
     let mut compared = 0;
-    for (name, blueprint) in shipped() {
-        for artifact in render_blueprint(&blueprint).values() {
+    for (name, blueprint) in sample(shipped(), 4) {
+        for artifact in render_once(&blueprint).values() {
             if !matches!(artifact.path.rsplit('.').next(), Some("yaml" | "yml")) {
                 continue;
             }
@@ -137,7 +137,7 @@ proptest::proptest! {
     #![
         proptest_config(
             proptest::prelude::ProptestConfig {
-                cases: 2000,
+                cases: if is_full_sweep() { 2000 } else { 400 },
                 failure_persistence: None,
                 rng_seed: proptest::test_runner::RngSeed::Fixed(1),
                 ..Default::default()
@@ -191,8 +191,8 @@ const IMAGE: &str = "l01-data-layer:1.4.2@sha256:151349b997b26a330a7adea553f92ed
 fn a_broken_file_is_refused_with_its_line_its_template_and_its_origin() {
     use ArtifactKind as K;
     let blueprint = blueprint("agentic-platform");
-    let set = render_blueprint(&blueprint);
-    for (kind, from, to, expected) in [
+    let set = render_once(&blueprint);
+    let on_kubernetes = [
         (
             K::Kubernetes,
             "maxReplicas: 12",
@@ -297,7 +297,8 @@ fn a_broken_file_is_refused_with_its_line_its_template_and_its_origin() {
             "set -e",
             "the first command is not `set -euo pipefail`",
         ),
-    ] {
+    ];
+    for (kind, from, to, expected) in sample(on_kubernetes, 6) {
         let text = verify_broken(&set, &blueprint, kind, from, to);
         assert!(text.contains(expected), "{from:?} -> {to:?}: {text}");
         assert!(
@@ -306,8 +307,8 @@ fn a_broken_file_is_refused_with_its_line_its_template_and_its_origin() {
         );
     }
     let blueprint = crate::support::blueprint("loopback-hosts");
-    let set = render_blueprint(&blueprint);
-    for (kind, from, to, expected) in [
+    let set = render_once(&blueprint);
+    let on_hosts = [
         (K::Patroni, "loop_wait: 5", "loop_wait: 15", "is more than ttl 20"),
         (
             K::Patroni,
@@ -332,7 +333,8 @@ fn a_broken_file_is_refused_with_its_line_its_template_and_its_origin() {
             "a comment follows the value",
         ),
         (K::Systemd, "Restart=", "Restrat=", "did you mean `Restart`?"),
-    ] {
+    ];
+    for (kind, from, to, expected) in sample(on_hosts, 3) {
         let text = verify_broken(&set, &blueprint, kind, from, to);
         assert!(text.contains(expected), "{from:?} -> {to:?}: {text}");
     }
@@ -341,7 +343,7 @@ fn a_broken_file_is_refused_with_its_line_its_template_and_its_origin() {
 #[test]
 fn the_lock_gets_the_objects_of_every_file() {
     let blueprint = blueprint("agentic-platform");
-    let verified = verify(&blueprint, &render_blueprint(&blueprint), &Selection::default());
+    let verified = verify(&blueprint, &render_once(&blueprint), &Selection::default());
     let objects = &verified.objects["us-east-1/kubernetes/l01-data-layer.yaml"];
     assert!(objects.iter().any(|o| o.kind == "Deployment"
         && o.namespace.as_deref() == Some("agentic-platform")
@@ -359,7 +361,7 @@ fn the_lock_gets_the_objects_of_every_file() {
 #[test]
 fn a_fault_is_found_in_whichever_region_has_it() {
     use hagen::blueprint::load;
-    let text = include_str!("../../blueprints/agentic-platform.yaml").to_owned();
+    let text = include_str!("../conformance/blueprints/own/recover.yaml").to_owned();
     let loaded = load::parse(vec![load::Input {
         name: "a.yaml".to_owned(),
         text,
@@ -367,14 +369,14 @@ fn a_fault_is_found_in_whichever_region_has_it() {
     }])
     .load(0, None);
     let blueprint = loaded.blueprint.as_ref().unwrap();
-    let sound = render_blueprint(blueprint);
+    let sound = render_once(blueprint);
     for region in &blueprint.regions {
         let mut set = sound.clone();
-        let path = format!("{}/kubernetes/l01-data-layer.yaml", region.name);
+        let path = format!("{}/kubernetes/shop.yaml", region.name);
         let text = &mut set.get_mut(&path).unwrap().text;
         *text = text.replace(
-            "    kind: Deployment\n    name: l01",
-            "    kind: Deployment\n    name: l02",
+            "    kind: Deployment\n    name: shop",
+            "    kind: Deployment\n    name: shed",
         );
         let problems = verify(blueprint, &set, &Selection::default()).problems;
         assert!(

@@ -10,6 +10,8 @@ use hagen::env::{Entry, Env, Guard, Memory, Os};
 use hagen::render::{Artifact, ArtifactKind, ArtifactSet, Family, Selection};
 use hagen::write::{ConflictKind, Outcome, Recovery, Request, Staleness, WriteError, check, digest, write};
 
+use crate::support::is_full_sweep;
+
 /// A directory listing, with one line for each file and directory.
 type Tree = Vec<String>;
 
@@ -336,7 +338,8 @@ fn a_death_during_the_recovery_is_survived_too() {
     let root = Path::new(ROOT);
     let before = memory_with(&old());
     let after = memory_with(&new());
-    for first in 0.. {
+    let step = if is_full_sweep() { 1 } else { 7 };
+    for first in (0..).step_by(step) {
         let env = before.snapshot();
         if new()
             .run(&FaultyFileSystem::new(&env, first, FaultMode::Dead), root)

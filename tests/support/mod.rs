@@ -1,8 +1,8 @@
 //! Shared test helpers.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
+use std::sync::{LazyLock, Mutex};
 
 use hagen::blueprint::{Blueprint, load};
 use hagen::render::{ArtifactSet, Engine, Selection, render};
@@ -44,6 +44,19 @@ pub fn render_blueprint(blueprint: &Blueprint) -> ArtifactSet {
     render(blueprint, &ENGINE, &Selection::default()).unwrap_or_else(|errors| panic!("{errors:#?}"))
 }
 
+/// Like `render_blueprint`, for the blueprints that several tests read. Their files stay in memory.
+pub fn render_once(blueprint: &Blueprint) -> ArtifactSet {
+    static TREES: Mutex<BTreeMap<String, ArtifactSet>> = Mutex::new(BTreeMap::new());
+    let key = format!("{blueprint:?}");
+    if let Some(tree) = TREES.lock().unwrap().get(&key) {
+        return tree.clone();
+    }
+
+    let tree = render_blueprint(blueprint);
+    TREES.lock().unwrap().insert(key, tree.clone());
+    tree
+}
+
 pub fn render_file(path: &Path, environment: Option<&str>) -> ArtifactSet {
     render_blueprint(&load_blueprint(path.to_str().unwrap(), environment))
 }
@@ -56,6 +69,11 @@ pub fn blueprint(name: &str) -> Blueprint {
 
 /// Every shipped blueprint, and each of its environments.
 pub fn shipped() -> Vec<(String, Blueprint)> {
+    static SHIPPED: LazyLock<Vec<(String, Blueprint)>> = LazyLock::new(load_shipped);
+    SHIPPED.clone()
+}
+
+fn load_shipped() -> Vec<(String, Blueprint)> {
     let directory = format!("{}/blueprints", env!("CARGO_MANIFEST_DIR"));
     let mut paths: Vec<_> = std::fs::read_dir(directory)
         .unwrap()

@@ -1,6 +1,7 @@
 //! Every key that a rendered object reads is created, listed as the user's, or written by a controller.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use hagen::blueprint::Blueprint;
 use hagen::render::ArtifactKind;
@@ -8,7 +9,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::{bash, manifest};
-use crate::support::{Shell, load_blueprint, render_blueprint, shipped};
+use crate::support::{Shell, fixture, is_full_sweep, load_blueprint, render_once, sample, shipped};
 
 /// A Secret, and a key unless the whole Secret is read.
 type SecretUse<'a> = (&'a str, Option<&'a str>);
@@ -57,7 +58,7 @@ fn lists_use(line: &str, (secret, key): SecretUse<'_>, region: &str) -> bool {
 
 /// Runs the script, and returns the number of uses and those that nothing provides for.
 fn uncovered_uses(blueprint: &Blueprint) -> (usize, Vec<String>) {
-    let files = render_blueprint(blueprint);
+    let files = render_once(blueprint);
     let shell = Shell::empty();
     for file in files.values().filter(|file| file.path.ends_with("secrets.sh")) {
         shell.write(&format!("out/{}", file.path), &file.text);
@@ -106,8 +107,7 @@ fn every_key_that_an_object_reads_comes_either_from_the_script_or_from_a_control
     let mut blueprints: Vec<Blueprint> = shipped().into_iter().map(|(_, blueprint)| blueprint).collect();
     let root = env!("CARGO_MANIFEST_DIR");
     for directory in ["examples", "tests/conformance/blueprints"] {
-        for entry in std::fs::read_dir(format!("{root}/{directory}")).unwrap() {
-            let path = entry.unwrap().path();
+        for path in fixture(&Path::new(root).join(directory)) {
             let file = if path.is_dir() {
                 path.join("blueprint.yaml")
             } else {
@@ -121,10 +121,12 @@ fn every_key_that_an_object_reads_comes_either_from_the_script_or_from_a_control
     blueprints.push(load_blueprint(&format!("{root}/tests/render/migration.yaml"), None));
     // After a recovery the script refuses to generate, which another test shows.
     blueprints.retain(|blueprint| blueprint.spec.lost_regions.is_empty() && blueprint.spec.metadata.epoch == 0);
+    let blueprints = sample(blueprints, 6);
 
     let (counts, uncovered): (Vec<usize>, Vec<Vec<String>>) = blueprints.iter().map(uncovered_uses).unzip();
     assert!(uncovered.iter().all(Vec::is_empty), "{:#?}", uncovered.concat());
-    assert!(counts.iter().sum::<usize>() > 200, "{counts:?}");
+    let floor = if is_full_sweep() { 200 } else { 30 };
+    assert!(counts.iter().sum::<usize>() > floor, "{counts:?}");
 }
 
 #[test]

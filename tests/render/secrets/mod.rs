@@ -156,7 +156,9 @@ fn a_manifest_that_cannot_be_read_is_not_taken_for_a_missing_one() {
 #[test]
 fn clients_on_kubernetes_get_the_values_of_the_hosts() {
     let on_hosts = include_str!("../../../examples/data-in-two-regions/blueprint.yaml");
-    let client = "postgres: {main: {tls: {secret: main-ca}}}
+    let client = "postgres: {main: {tls: {secret: main-ca}}, catalog: null}
+redis: null
+policy: null
 monitoring: {runbooks: 'https://runbooks.example.com', prometheus: {flavour: operator}}
 services: {api: {image: 'registry.example.com/api:1', port: 8080, needs: {postgres.main: {}}}}";
     let shell = Shell::with_overlay(on_hosts, client).render();

@@ -6,8 +6,16 @@ use crate::support::Shell;
 const TWO_REGIONS: &str = include_str!("blueprint.yaml");
 const APPLY: &str = "out/secrets.sh --apply";
 
-fn deployed() -> Shell {
-    let shell = system(TWO_REGIONS);
+/// The blueprint without the lines that have one of these words. Each key costs the script several runs of openssl.
+fn without(words: &[&str]) -> String {
+    let lines = TWO_REGIONS
+        .lines()
+        .filter(|line| !words.iter().any(|word| line.contains(word)));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+fn deployed(blueprint: &str) -> Shell {
+    let shell = system(blueprint);
     bash(&shell, "out/secrets.sh --apply kept").exits(0);
     shell.write(
         "clusters/east/persistentvolumeclaims",
@@ -25,7 +33,7 @@ fn assert_refuses(shell: &Shell, options: &str, reason: &str) {
 
 #[test]
 fn a_second_run_and_a_colleague_with_an_empty_directory_change_nothing() {
-    let shell = deployed();
+    let shell = deployed(TWO_REGIONS);
     let before = snapshot(&shell, "clusters");
     bash(&shell, "out/secrets.sh --apply kept").exits(0).lacks("wrote");
     bash(&shell, "out/secrets.sh --apply colleague && diff -r kept colleague").exits(0);
@@ -34,15 +42,12 @@ fn a_second_run_and_a_colleague_with_an_empty_directory_change_nothing() {
 
 #[test]
 fn a_later_region_gets_the_passwords_and_the_authority_from_the_first_cluster() {
-    let lines = TWO_REGIONS
-        .lines()
-        .filter(|line| !line.contains("west") && !line.contains("strategy"));
-    let shell = system(&lines.collect::<Vec<_>>().join("\n"));
+    let shell = system(&without(&["west", "strategy", "redis"]));
     assert_refuses(&shell, "", "would be lost with the cluster");
     bash(&shell, "out/secrets.sh --apply kept").exits(0);
     let east = snapshot(&shell, "clusters/east");
 
-    shell.write("b.yaml", TWO_REGIONS);
+    shell.write("b.yaml", &without(&["redis"]));
     let shell = shell.render();
     bash(&shell, APPLY).exits(0).prints("lacks the name east.example.com");
     assert_eq!(snapshot(&shell, "clusters/east"), east);
@@ -78,7 +83,7 @@ fn a_later_region_gets_the_passwords_and_the_authority_from_the_first_cluster() 
 
 #[test]
 fn it_refuses_whenever_another_passphrase_may_be_in_use() {
-    let shell = deployed();
+    let shell = deployed(&without(&["redis", "tls"]));
     set_value(&shell, "clusters/west/backups", "passphrase", Some("another"));
     assert_refuses(&shell, "", "differs between east and west");
     assert_refuses(&shell, "kept", "differs between the cluster of west and kept/");
@@ -111,7 +116,7 @@ fn it_refuses_whenever_another_passphrase_may_be_in_use() {
 
 #[test]
 fn an_interrupted_run_goes_on_with_the_same_values() {
-    let shell = system(TWO_REGIONS);
+    let shell = system(&without(&["redis"]));
     shell.write("clusters/west/reject-main-tls", "");
     bash(&shell, "out/secrets.sh --apply kept")
         .exits(1)
@@ -125,7 +130,7 @@ fn an_interrupted_run_goes_on_with_the_same_values() {
 
 #[test]
 fn lists_of_users_follow_their_passwords_and_keep_other_users() {
-    let shell = deployed();
+    let shell = deployed(&without(&["west", "strategy", "tls"]));
     let postgres = "clusters/east/postgres-main";
     let redis = "clusters/east/redis-sessions";
     let pool_users = value(&shell, postgres, "userlist.txt");
