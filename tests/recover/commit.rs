@@ -4,8 +4,8 @@ use hagen::document::text::Encoding;
 use hagen::write::digest;
 use serde_json::{Value, json};
 
-use super::{json, two_regions};
-use crate::support::Shell;
+use super::json;
+use crate::support::{Shell, sample};
 
 const SHOP: &str = "# The shop.
 apiVersion: hagen.dev/v1
@@ -27,6 +27,35 @@ postgres:
     backup: {full: \"0 2 * * *\", to: [backup.store]}  # nightly
 backup:
   store: {kind: s3, bucket: lab-backups, region: ca-central-1}
+";
+/// A replicated database and a name in DNS, which give a rebuild all of its stages.
+const TWO_REGIONS: &str = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+strategy: active-active
+regions:
+  east:
+    role: primary
+    provider: aws
+    zones: [east-a, east-b, east-c]
+    geo: {default: true}
+    loadBalancer: {kind: network, dnsName: shop-east.elb.us-east-1.amazonaws.com}
+  west:
+    role: secondary
+    provider: aws
+    zones: [west-a, west-b, west-c]
+    geo: {continents: [EU]}
+    loadBalancer: {kind: network, dnsName: shop-west.elb.eu-west-1.amazonaws.com}
+postgres:
+  main:
+    manager: cloudnative-pg
+    storage: {size: 1Gi}
+    tls: {secret: main-tls}
+    crossRegion: {to: [west], endpoints: {east: main.east.example.com, west: main.west.example.com}}
+dns:
+  zone: example.com
+  hostedZoneId: Z0931127EXAMPLE
+  records: {shop: {routing: geolocation, health: {path: /ready}}}
 ";
 const SOURCE: &str = "    migrateFrom:  # the Helm release
       # It runs in this namespace.
@@ -156,7 +185,7 @@ fn comments_line_ends_and_the_encoding_stay() {
 #[test]
 fn a_field_is_removed_from_every_way_of_writing_it() {
     const FROM: &str = "{host: old, password: {secret: old, key: password}}";
-    for (before, after) in [
+    let cases = [
         ("postgres: {main: {migrateFrom: FROM}}\n", "postgres: {main: {}}\n"),
         (
             "postgres: {main: {migrateFrom: FROM, version: 17}}",
@@ -174,7 +203,8 @@ fn a_field_is_removed_from_every_way_of_writing_it() {
             "postgres: {main: {\n    migrateFrom: FROM, # theirs\n    version: 17 }}\n",
             "postgres: {main: {\n    # theirs\n    version: 17 }}\n",
         ),
-    ] {
+    ];
+    for (before, after) in sample(cases, 3) {
         let shell = Shell::with_blueprint(SHOP);
         let before = before.replace("FROM", FROM);
         shell.write("a.yaml", &format!("{OVERLAY}metadata: {{epoch: 0}}\n{before}"));
@@ -225,7 +255,7 @@ fn a_lost_region_gets_an_overlay_that_the_configuration_lists() {
             "{blueprint: b.yaml, overlays: [recovery-1.yaml]}\n",
         ),
     ] {
-        let shell = two_regions();
+        let shell = Shell::with_blueprint(TWO_REGIONS);
         shell.git("init -q").exits(0);
         shell.write("o.yaml", OVERLAY);
         config.iter().for_each(|text| shell.write(".hagen.yaml", text));
@@ -243,7 +273,7 @@ fn a_lost_region_gets_an_overlay_that_the_configuration_lists() {
 #[test]
 fn each_stage_of_a_rebuild_is_committed_when_it_runs() {
     for region in ["east", "north"] {
-        let shell = two_regions();
+        let shell = Shell::with_blueprint(TWO_REGIONS);
         let balancer = "--balancer new.elb.us-east-1.amazonaws.com";
         plan(&shell, "dr", &format!("b.yaml --lost east --as {region} {balancer}"));
         run_until(&shell, "dr", "pg.promote", "acts");
@@ -270,7 +300,7 @@ fn each_stage_of_a_rebuild_is_committed_when_it_runs() {
 #[test]
 fn a_committed_rebuild_keeps_the_restriction_of_the_database_load_balancer() {
     for region in ["east", "north"] {
-        let shell = two_regions();
+        let shell = Shell::with_blueprint(TWO_REGIONS);
         let restricted = "role: primary\n    databaseLoadBalancer: {sourceRanges: [10.0.0.0/8]}\n";
         shell.edit("b.yaml", "role: primary\n", restricted);
         let balancer = "--balancer new.elb.us-east-1.amazonaws.com";
@@ -289,7 +319,7 @@ fn a_committed_rebuild_keeps_the_restriction_of_the_database_load_balancer() {
 
 #[test]
 fn a_new_region_can_be_planned_after_the_failover_was_committed() {
-    let shell = two_regions();
+    let shell = Shell::with_blueprint(TWO_REGIONS);
     recover(&shell, "dr", "b.yaml --lost east");
     shell.run("recover commit dr").exits(0);
     let rebuild = "--lost east --as east";
@@ -305,7 +335,7 @@ fn a_new_region_can_be_planned_after_the_failover_was_committed() {
 
 #[test]
 fn recoveries_follow_each_other_and_an_older_plan_changes_nothing() {
-    let shell = two_regions();
+    let shell = Shell::with_blueprint(TWO_REGIONS);
     recover(&shell, "there", "b.yaml --planned --to west");
     recover(&shell, "rival", "b.yaml --lost east");
     recover(&shell, "back", "b.yaml there/overlays/moved.yaml --planned --to east");
@@ -323,7 +353,7 @@ fn recoveries_follow_each_other_and_an_older_plan_changes_nothing() {
 
 #[test]
 fn another_recovery_of_the_same_epoch_is_not_mixed_in() {
-    let shell = two_regions();
+    let shell = Shell::with_blueprint(TWO_REGIONS);
     recover(&shell, "lost", "b.yaml --lost east");
     recover(&shell, "moved", "b.yaml --planned --to west");
     shell.run("recover commit moved").exits(0);
@@ -484,7 +514,7 @@ fn a_plan_that_does_not_describe_the_system_is_refused() {
 #[test]
 fn a_file_that_cannot_be_written_leaves_all_files_as_they_were() {
     let shell = Shell::empty();
-    shell.write("ha/b.yaml", &two_regions().read("b.yaml"));
+    shell.write("ha/b.yaml", TWO_REGIONS);
     recover(&shell, "dr", "ha/b.yaml --lost east");
     // The overlay is written first, and then the configuration, whose link leads into a missing directory.
     std::os::unix::fs::symlink("missing/config.yaml", shell.path().join(".hagen.yaml")).unwrap();

@@ -1,6 +1,7 @@
 //! The DNS steps of a run ask before they override a health check or a foreign record.
 
 use super::runs::Outage;
+use super::two_small_regions;
 
 /// Plays a script whose zone has the switched checks in `switched`.
 const SCRIPT: &str = r#"#!/usr/bin/env bash
@@ -28,7 +29,7 @@ exit 4
 
 /// A plan that has only the step which runs this script.
 fn plan_with_script(script: &str) -> Outage {
-    let night = Outage::new();
+    let night = Outage::without_plan(two_small_regions());
     night.0.write("templates/dns/apply.sh.tera", script);
     night
         .0

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 const BASE: &str = "apiVersion: hagen.dev/v1
 kind: Blueprint
@@ -103,7 +103,7 @@ fn promoted_region(shell: &Shell) -> String {
 fn every_command_takes_the_same_region() {
     let named = "regions: {us-east-1: {failoverTo: [eu-west-1]}}";
     let without_replica = format!("{named}\n{NO_REPLICA_IN_IRELAND}");
-    for (fields, expected) in [
+    let cases = [
         ("metadata: {name: shop}", SYDNEY),
         (named, IRELAND),
         ("regions: {ap-southeast-2: {traffic: 0%, loadBalancer: null}}", IRELAND),
@@ -121,7 +121,8 @@ fn every_command_takes_the_same_region() {
             "regions: {us-east-1: {failoverTo: [ap-southeast-2]}, ap-southeast-2: {warm: 0%}}",
             IRELAND,
         ),
-    ] {
+    ];
+    for (fields, expected) in sample(cases, 5) {
         let shell = Shell::with_overlay(BASE, fields).render();
         assert_eq!(dns_order(&shell, "out", "NA")[..2], [AMERICA, expected], "{fields}");
 

@@ -2,8 +2,8 @@
 
 use std::os::unix::fs::PermissionsExt;
 
-use super::json;
 use super::runs::Outage;
+use super::{json, run_once};
 use crate::support::Shell;
 
 const STARTER: &str = include_str!("../../blueprints/minimal.yaml");
@@ -19,7 +19,7 @@ fn planned() -> Outage {
     shell.write("bin/kubectl", include_str!("kubectl"));
     std::fs::set_permissions(shell.path().join("bin/kubectl"), std::fs::Permissions::from_mode(0o755)).unwrap();
     shell.write("world/changes", "");
-    shell.run(STUBBED).exits(0).lacks("expected outage");
+    run_once(&shell, STUBBED).exits(0).lacks("expected outage");
     Outage(shell)
 }
 

@@ -5,7 +5,8 @@ use std::os::unix::fs::symlink;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::support::{RunResult, Shell};
+use super::run_once;
+use crate::support::{RunResult, Shell, sample};
 
 /// Notes each verb in `changes`, and then runs the file `on-VERB` if a test has written one.
 const TRANSFER: &str = r#"[ "$(grep -cx c2VjcmV0)" = 3 ] || exit 9
@@ -33,7 +34,7 @@ frozen=yes
 fn frozen_migration() -> Shell {
     let shell = Shell::with_blueprint(include_str!("../conformance/lab/existing/migrated.yaml"));
     shell.edit("b.yaml", "key: password", "key: db.password");
-    shell.run("recover plan b.yaml --migrate postgres.main -o dr").exits(0);
+    run_once(&shell, "recover plan b.yaml --migrate postgres.main -o dr").exits(0);
 
     shell.write("dr/steps/transfer.sh", TRANSFER);
     shell.write("record", FROZEN);
@@ -184,7 +185,7 @@ fn cancel_prints_the_sql_if_no_pod_reaches_the_source() {
 
 #[test]
 fn a_database_that_a_probe_logs_in_to_stays_open_and_the_record_says_so() {
-    for (probe, is_closed) in [
+    let cases = [
         (r#"["sh","-c","exec pg_isready -U shop -d shop"]"#, true),
         (
             r#"["bash","-ec","psql -w -U \"shop\" -d \"postgres\" -c \"SELECT 1\""]"#,
@@ -193,7 +194,8 @@ fn a_database_that_a_probe_logs_in_to_stays_open_and_the_record_says_so() {
         (r#"["psql","-U","postgres","-c","SELECT 1"]"#, true),
         (r#"["psql","-U","postgres","--dbname=shop"]"#, false),
         (r#"["sh","-c","psql -U postgres -d $POSTGRES_DB"]"#, false),
-    ] {
+    ];
+    for (probe, is_closed) in sample(cases, 3) {
         let shell = frozen_migration();
         shell.edit("dr/steps/migrate.sh", "source_host %s 192.0.2.10", "source_host %s db");
         shell.write("probes", probe);

@@ -1,7 +1,7 @@
 //! Where a plan puts a team's own steps and the public names, and what its first screen says.
 
 use super::plans::{assert_sound, ids};
-use super::{json, two_regions};
+use super::{json, two_small_regions};
 use crate::support::Shell;
 
 const OWN_STEPS: &str = "operations:
@@ -16,7 +16,7 @@ const OWN_STEPS: &str = "operations:
       - {name: cut, phase: fence, run: [cut, '{from}'], check: [is, '{from}']}";
 
 fn with_overlay(overlay: &str) -> Shell {
-    Shell::with_overlay(&two_regions().read("b.yaml"), overlay)
+    Shell::with_overlay(&two_small_regions().read("b.yaml"), overlay)
 }
 
 /// The own steps of a plan, and the ones that they are placed by.

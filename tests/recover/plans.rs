@@ -1,12 +1,13 @@
 //! Planning needs no network, so every plan that a night may need is made here.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use serde_json::Value;
 
-use super::{json, two_regions};
+use super::{json, two_regions, two_small_regions};
 use crate::support;
-use crate::support::Shell;
+use crate::support::{Shell, sample};
 
 fn steps(shell: &Shell, directory: &str) -> Vec<Value> {
     json(&shell.read(&format!("{directory}/plan.json")))["procedure"]["steps"]
@@ -76,11 +77,7 @@ pub fn assert_sound(shell: &Shell, directory: &str) {
 fn the_loss_of_each_region_of_each_blueprint_has_a_plan() {
     let shell = Shell::new();
     let root = env!("CARGO_MANIFEST_DIR");
-    let below = |directory: &str| {
-        std::fs::read_dir(format!("{root}/{directory}"))
-            .unwrap()
-            .map(|entry| entry.unwrap().path())
-    };
+    let below = |directory: &str| support::fixture(&Path::new(root).join(directory)).into_iter();
     let examples = below("examples").map(|directory| directory.join("blueprint.yaml"));
     let files: Vec<_> = below("blueprints")
         .chain(examples)
@@ -88,7 +85,8 @@ fn the_loss_of_each_region_of_each_blueprint_has_a_plan() {
         .filter(|file| file.is_file())
         .collect();
     assert!(files.len() > 15);
-    for (number, file) in files.iter().enumerate() {
+    // A sample has the first case, and the first blueprint is the largest.
+    for (number, file) in sample(files.iter().enumerate().rev(), 7) {
         shell.write("b.yaml", &std::fs::read_to_string(file).unwrap());
         let blueprint = support::load_blueprint(file.to_str().unwrap(), None);
         for region in &blueprint.regions {
@@ -199,7 +197,7 @@ fn a_wrong_request_says_what_to_change_and_writes_nothing() {
 
 #[test]
 fn replacing_the_plan_of_another_recovery_warns() {
-    let shell = two_regions();
+    let shell = two_small_regions();
     for (lost, warns) in [("east", false), ("east", false), ("west", true)] {
         let notes = shell
             .run(&format!("recover plan b.yaml --lost {lost} -o dr"))

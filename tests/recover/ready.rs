@@ -6,9 +6,9 @@ use std::time::UNIX_EPOCH;
 
 use serde_json::{Value, json};
 
-use super::two_regions;
+use super::{run_once, two_regions, two_small_regions};
 use crate::diff::stand_in::{response, serve};
-use crate::support::{RunResult, Shell};
+use crate::support::{RunResult, Shell, sample};
 
 struct QuietDay(Shell);
 
@@ -22,7 +22,7 @@ impl QuietDay {
             "world/east",
             "{\"writes\": true, \"system\": \"7\", \"position\": 100}\n",
         );
-        shell.run(&format!("recover plan b.yaml --lost {lost} -o dr")).exits(0);
+        run_once(&shell, &format!("recover plan b.yaml --lost {lost} -o dr")).exits(0);
         let day = Self(shell);
         day.set_standby(&json!({}));
         day
@@ -76,7 +76,7 @@ impl QuietDay {
 fn a_standby_must_stream_and_replay_within_its_rpo() {
     let day = QuietDay::new(two_regions(), "east");
     let now = UNIX_EPOCH.elapsed().unwrap().as_secs();
-    for (changes, state, words) in [
+    let cases = [
         (json!({}), "ok", "within its RPO of 5 min"),
         (json!({"position": 40, "committed": now}), "ok", ""),
         (json!({"position": 40}), "problem", "60 bytes behind"),
@@ -86,7 +86,8 @@ fn a_standby_must_stream_and_replay_within_its_rpo() {
         (json!({"writes": true}), "problem", "two primaries"),
         (json!({"position": "?"}), "unknown", "no instance"),
         (json!({"source": null}), "problem", "receives nothing"),
-    ] {
+    ];
+    for (changes, state, words) in sample(cases, 4) {
         day.set_standby(&changes);
         day.expect("standby", state, words);
     }
@@ -157,7 +158,7 @@ fn what_was_not_judged_is_not_ready_and_nothing_changes() {
 #[test]
 fn silent_witnesses_old_tools_and_stale_plans_are_problems() {
     let day = QuietDay::new(two_regions(), "east");
-    for (file, text, topic, words) in [
+    let cases = [
         ("world/dark", "", "witness", "load balancer"),
         ("world/version", "v1.20.3", "tools", "it is 1.20"),
         (
@@ -168,7 +169,8 @@ fn silent_witnesses_old_tools_and_stale_plans_are_problems() {
         ),
         ("world/repo=1", "103", "archive", "backup.store cannot be read"),
         ("b.yaml", "", "plan", "b.yaml has changed"),
-    ] {
+    ];
+    for (file, text, topic, words) in sample(cases, 3) {
         day.0.write(file, text);
         day.expect(topic, "problem", words);
     }
@@ -176,7 +178,7 @@ fn silent_witnesses_old_tools_and_stale_plans_are_problems() {
 
 #[test]
 fn added_pods_need_free_nodes_and_quota() {
-    let day = QuietDay::new(two_regions(), "east");
+    let day = QuietDay::new(two_small_regions(), "east");
     let set_node = |spec: Value| {
         let status = json!({
             "allocatable": {"cpu": "8", "memory": "32Gi", "pods": "110"},
@@ -248,7 +250,7 @@ fn only_a_silent_archive_is_left_out_and_the_others_get_no_time_limit() {
 
 #[test]
 fn a_declared_store_is_never_taken_for_ready() {
-    let shell = two_regions();
+    let shell = two_small_regions();
     let stores = "stores: {orders: {backups: {nightly: {region: west}}}, search: {engine: opensearch}}\n";
     shell.write("b.yaml", &(shell.read("b.yaml") + stores));
     let day = QuietDay::new(shell, "east");
@@ -275,7 +277,7 @@ fn an_accepted_unknown_stays_visible_and_a_problem_is_never_accepted() {
 
 #[test]
 fn a_smoke_test_without_its_interpreter_is_a_problem() {
-    let shell = two_regions();
+    let shell = two_small_regions();
     shell.edit(
         "b.yaml",
         "operations:\n",

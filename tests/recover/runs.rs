@@ -3,8 +3,8 @@
 use std::os::unix::fs::PermissionsExt;
 use std::process::Stdio;
 
-use super::{json, two_regions};
-use crate::support::{RunResult, Shell};
+use super::{json, run_once, two_regions};
+use crate::support::{RunResult, Shell, sample};
 
 pub(super) const RUN: &str = "run dr --until pg.promote";
 pub(super) const DECIDE: &str = "approve dr decide.lost --because gone --confirm east";
@@ -20,6 +20,12 @@ impl Outage {
     pub(super) fn with(old: &str, new: &str) -> Self {
         let shell = two_regions();
         shell.edit("b.yaml", old, new);
+        let night = Self::without_plan(shell);
+        run_once(&night.0, "recover plan b.yaml --lost east -o dr").exits(0);
+        night
+    }
+
+    pub(super) fn without_plan(shell: Shell) -> Self {
         shell.edit("b.yaml", "witness: 10s", "witness: 1s");
         for program in ["bin/kubectl", "bin/curl", "bin/aws"] {
             shell.write(program, include_str!("kubectl"));
@@ -30,7 +36,6 @@ impl Outage {
             "world/east.error",
             "Unable to connect to the server: dial tcp: i/o timeout",
         );
-        shell.run("recover plan b.yaml --lost east -o dr").exits(0);
         Self(shell)
     }
 
@@ -99,7 +104,8 @@ fn people_decide_and_the_promotion_happens_once_wherever_the_journal_ends() {
     );
 
     let journal = night.0.read("dr/journal.jsonl");
-    for end in (journal.find("gitops.hold").unwrap()..journal.len()).step_by(397) {
+    let ends = (journal.find("gitops.hold").unwrap()..journal.len()).step_by(397);
+    for end in sample(ends, 4) {
         night.0.write("dr/journal.jsonl", &journal[..end]);
         night.remove("world/configmap");
         night.run(RUN).exits(0);

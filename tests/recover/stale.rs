@@ -1,19 +1,20 @@
 //! A plan that is older than a restore must not bring back the archive which that restore has abandoned.
 
 use super::runs::Outage;
+use super::{run_once, two_regions};
 
 const START: &str = "run dr --until tell";
 
 /// east is lost, and west would restore the database from its backups.
 fn without_standby() -> Outage {
-    let night = Outage::new();
+    let night = Outage::without_plan(two_regions());
     let overlay = "strategy: backup-and-restore\npostgres: {main: {crossRegion: null}}\n\
                    dns: {records: {shop: {failover: none}}}\n";
     night.0.write(
         "own.yaml",
         &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}"),
     );
-    night.run("plan b.yaml own.yaml --lost east -o dr").exits(0);
+    run_once(&night.0, "recover plan b.yaml own.yaml --lost east -o dr").exits(0);
     night
 }
 
