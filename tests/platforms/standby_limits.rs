@@ -31,22 +31,22 @@ fn standbys_go_first_up_and_last_down() {
             &format!("parameters: {{{}: 900}}", NAMES.replace(" and", ": 900,")),
         );
         shell
-            .run("diff b.yaml o.yaml --against out")
+            .run("diff b.yaml o.yaml --against out --only patroni")
             .prints(&format!("to raise {NAMES}, change the standby regions"));
-        shell.run("render b.yaml o.yaml -o raised").exits(0);
+        shell.run("render b.yaml o.yaml -o raised --only patroni").exits(0);
         shell
-            .run("diff b.yaml --against raised")
+            .run("diff b.yaml --against raised --only patroni")
             .prints(&format!("to lower {NAMES}, change the primary region"));
         write_overlay(
             &shell,
             "parameters: {max_connections: 900, max_locks_per_transaction: 32}",
         );
         shell
-            .run("diff b.yaml o.yaml --against out")
+            .run("diff b.yaml o.yaml --against out --only patroni")
             .prints("split this into two changes");
         write_overlay(&shell, "parameters: {max_locks_per_transaction: 64, work_mem: 8MB}");
         shell
-            .run("diff b.yaml o.yaml --against out")
+            .run("diff b.yaml o.yaml --against out --only patroni")
             .prints("work_mem")
             .lacks("stops replaying");
     }
@@ -69,7 +69,9 @@ fn derived_values_and_the_managers_defaults_count() {
     ] {
         let shell = Shell::with_blueprint(blueprint).render();
         write_overlay(&shell, fields);
-        shell.run("diff b.yaml o.yaml --against out").prints(advice);
+        shell
+            .run("diff b.yaml o.yaml --against out --only patroni")
+            .prints(advice);
     }
 }
 
