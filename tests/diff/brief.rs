@@ -1,7 +1,6 @@
 //! The default text says each edit once, and hides nothing that needs a decision.
 
-use super::recording::with_tree;
-use crate::support::Shell;
+use crate::support::{Shell, with_tree};
 
 fn many_services() -> Shell {
     let services = ["a", "b", "c", "d", "e"]

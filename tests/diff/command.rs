@@ -1,7 +1,6 @@
 //! `hagen diff` as CI and people meet it: sources, exit codes, risks, what is printed.
 
-use super::recording::run_once;
-use crate::support::Shell;
+use crate::support::{Shell, run_once};
 
 const MINIMAL: &str = include_str!("../conformance/blueprints/patroni-minimal.yaml");
 const TWO_REGIONS: &str = include_str!("two-regions.yaml");
@@ -10,7 +9,8 @@ const TWO_REGIONS: &str = include_str!("two-regions.yaml");
 fn rendered_minimal() -> Shell {
     let shell = Shell::new();
     shell.write("blueprint.yaml", MINIMAL);
-    run_once(&shell, "render blueprint.yaml -o out")
+    run_once(&shell, "render blueprint.yaml -o out").exits(0);
+    shell
 }
 
 /// The rendered objects, as `kubectl get -o yaml` would print them in a list.

@@ -2,8 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::recording::with_tree;
-use crate::support::{Shell, sample};
+use crate::support::{Shell, sample, with_tree};
 
 const HOSTS: &str = "apiVersion: hagen.dev/v1
 kind: Blueprint

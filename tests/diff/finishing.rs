@@ -2,8 +2,7 @@
 
 use serde_json::Value;
 
-use super::recording::with_tree;
-use crate::support::Shell;
+use crate::support::{Shell, with_tree};
 
 const SAMPLE: &str = include_str!("../../examples/guides/change/blueprint.yaml");
 const HOSTS: &str = include_str!("../../examples/data-on-hosts/blueprint.yaml");

@@ -2,14 +2,15 @@
 
 use serde_json::{Value, json};
 
-use super::recording::run_once;
-use crate::support::{RunResult, Shell, sample};
+use crate::support::{RunResult, Shell, run_once, sample};
 
 const BASE: &str = include_str!("gate.yaml");
 const GATE: &str = "--max-risk rolling-restart --fail-on-regression --format markdown";
 
 fn rendered(overlay: &str) -> Shell {
-    run_once(&Shell::with_overlay(BASE, overlay), "render b.yaml o.yaml -o out")
+    let shell = Shell::with_overlay(BASE, overlay);
+    run_once(&shell, "render b.yaml o.yaml -o out").exits(0);
+    shell
 }
 
 fn diff(shell: &Shell, old: &str, new: &str, flags: &str) -> RunResult {

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use super::recording::with_tree;
-use crate::support::{Shell, sample};
+use crate::support::{Shell, sample, with_tree};
 
 const OPERATOR: &str = include_str!("../conformance/blueprints/own/cloudnative-pg.yaml");
 const PATRONI: &str = include_str!("../conformance/blueprints/own/recover.yaml");

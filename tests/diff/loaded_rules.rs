@@ -2,8 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::recording::with_tree;
-use crate::support::{RunResult, Shell, sample};
+use crate::support::{RunResult, Shell, sample, with_tree};
 
 fn rendered_shop() -> Shell {
     with_tree(include_str!("../../examples/shop/blueprint.yaml"))

@@ -16,7 +16,6 @@ mod manifests;
 mod migration;
 mod moves;
 mod ready;
-pub(crate) mod recording;
 mod redirects;
 mod resharding;
 mod retries;

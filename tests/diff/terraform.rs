@@ -2,8 +2,7 @@
 
 use serde_json::Value;
 
-use super::recording::with_tree;
-use crate::support::sample;
+use crate::support::{sample, with_tree};
 
 const STORES: &str = include_str!("../conformance/blueprints/providers.yaml");
 const AWS: &str = include_str!("../conformance/blueprints/own/aws.yaml");

@@ -2,8 +2,7 @@
 
 use serde_json::Value;
 
-use super::recording::with_tree;
-use crate::support::Shell;
+use crate::support::{Shell, with_tree};
 
 const GATE: &str = "diff b.yaml --against out --max-risk reload";
 

@@ -3,8 +3,7 @@
 use std::sync::LazyLock;
 
 use super::{API, BLUEPRINT, CHECK, LOCK, RENDER, branch, commit, repository, restore_repository, service};
-use crate::diff::recording::Recording;
-use crate::support::{Shell, sample};
+use crate::support::{Recording, Shell, sample};
 
 /// Two branches that change one rendered file: partly on other lines, partly on the same one, the checksum of its
 /// settings.

@@ -6,8 +6,7 @@ mod reports;
 
 use std::sync::LazyLock;
 
-use crate::diff::recording::Recording;
-use crate::support::Shell;
+use crate::support::{Recording, Shell};
 
 const BLUEPRINT: &str = "ha/blueprint.yaml";
 const RENDER: &str = "render ha/blueprint.yaml -o ha/out";

@@ -4,8 +4,8 @@ use hagen::document::text::Encoding;
 use hagen::write::digest;
 use serde_json::{Value, json};
 
-use super::json;
-use crate::support::{Shell, sample};
+use super::{json, two_regions};
+use crate::support::{Shell, is_full_sweep, sample};
 
 const SHOP: &str = "# The shop.
 apiVersion: hagen.dev/v1
@@ -65,6 +65,15 @@ const SOURCE: &str = "    migrateFrom:  # the Helm release
 const RESTORE: &str = "--restore postgres.main --at latest";
 const MIGRATE: &str = "--migrate postgres.main";
 const OVERLAY: &str = "apiVersion: hagen.dev/v1\nkind: Overlay\n";
+
+/// A full sweep takes the larger system under Patroni, so that CI commits the recoveries of both managers.
+fn with_two_regions() -> Shell {
+    if is_full_sweep() {
+        two_regions()
+    } else {
+        Shell::with_blueprint(TWO_REGIONS)
+    }
+}
 
 fn migrating_shop() -> String {
     SHOP.replace("    version: 18\n", &format!("    version: 18\n{SOURCE}"))
@@ -255,7 +264,7 @@ fn a_lost_region_gets_an_overlay_that_the_configuration_lists() {
             "{blueprint: b.yaml, overlays: [recovery-1.yaml]}\n",
         ),
     ] {
-        let shell = Shell::with_blueprint(TWO_REGIONS);
+        let shell = with_two_regions();
         shell.git("init -q").exits(0);
         shell.write("o.yaml", OVERLAY);
         config.iter().for_each(|text| shell.write(".hagen.yaml", text));
@@ -273,7 +282,7 @@ fn a_lost_region_gets_an_overlay_that_the_configuration_lists() {
 #[test]
 fn each_stage_of_a_rebuild_is_committed_when_it_runs() {
     for region in ["east", "north"] {
-        let shell = Shell::with_blueprint(TWO_REGIONS);
+        let shell = with_two_regions();
         let balancer = "--balancer new.elb.us-east-1.amazonaws.com";
         plan(&shell, "dr", &format!("b.yaml --lost east --as {region} {balancer}"));
         run_until(&shell, "dr", "pg.promote", "acts");
@@ -300,7 +309,7 @@ fn each_stage_of_a_rebuild_is_committed_when_it_runs() {
 #[test]
 fn a_committed_rebuild_keeps_the_restriction_of_the_database_load_balancer() {
     for region in ["east", "north"] {
-        let shell = Shell::with_blueprint(TWO_REGIONS);
+        let shell = with_two_regions();
         let restricted = "role: primary\n    databaseLoadBalancer: {sourceRanges: [10.0.0.0/8]}\n";
         shell.edit("b.yaml", "role: primary\n", restricted);
         let balancer = "--balancer new.elb.us-east-1.amazonaws.com";
@@ -319,7 +328,7 @@ fn a_committed_rebuild_keeps_the_restriction_of_the_database_load_balancer() {
 
 #[test]
 fn a_new_region_can_be_planned_after_the_failover_was_committed() {
-    let shell = Shell::with_blueprint(TWO_REGIONS);
+    let shell = with_two_regions();
     recover(&shell, "dr", "b.yaml --lost east");
     shell.run("recover commit dr").exits(0);
     let rebuild = "--lost east --as east";
@@ -335,7 +344,7 @@ fn a_new_region_can_be_planned_after_the_failover_was_committed() {
 
 #[test]
 fn recoveries_follow_each_other_and_an_older_plan_changes_nothing() {
-    let shell = Shell::with_blueprint(TWO_REGIONS);
+    let shell = with_two_regions();
     recover(&shell, "there", "b.yaml --planned --to west");
     recover(&shell, "rival", "b.yaml --lost east");
     recover(&shell, "back", "b.yaml there/overlays/moved.yaml --planned --to east");
@@ -353,7 +362,7 @@ fn recoveries_follow_each_other_and_an_older_plan_changes_nothing() {
 
 #[test]
 fn another_recovery_of_the_same_epoch_is_not_mixed_in() {
-    let shell = Shell::with_blueprint(TWO_REGIONS);
+    let shell = with_two_regions();
     recover(&shell, "lost", "b.yaml --lost east");
     recover(&shell, "moved", "b.yaml --planned --to west");
     shell.run("recover commit moved").exits(0);
@@ -514,7 +523,7 @@ fn a_plan_that_does_not_describe_the_system_is_refused() {
 #[test]
 fn a_file_that_cannot_be_written_leaves_all_files_as_they_were() {
     let shell = Shell::empty();
-    shell.write("ha/b.yaml", TWO_REGIONS);
+    shell.write("ha/b.yaml", &with_two_regions().read("b.yaml"));
     recover(&shell, "dr", "ha/b.yaml --lost east");
     // The overlay is written first, and then the configuration, whose link leads into a missing directory.
     std::os::unix::fs::symlink("missing/config.yaml", shell.path().join(".hagen.yaml")).unwrap();

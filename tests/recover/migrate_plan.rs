@@ -2,9 +2,9 @@
 
 use std::os::unix::fs::PermissionsExt;
 
+use super::json;
 use super::runs::Outage;
-use super::{json, run_once};
-use crate::support::Shell;
+use crate::support::{Shell, run_once};
 
 const STARTER: &str = include_str!("../../blueprints/minimal.yaml");
 const SOURCE: &str = "regions: {home: {zones: [home-a, home-b, home-c]}}

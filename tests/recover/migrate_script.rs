@@ -5,8 +5,7 @@ use std::os::unix::fs::symlink;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use super::run_once;
-use crate::support::{RunResult, Shell, sample};
+use crate::support::{RunResult, Shell, run_once, sample};
 
 /// Notes each verb in `changes`, and then runs the file `on-VERB` if a test has written one.
 const TRANSFER: &str = r#"[ "$(grep -cx c2VjcmV0)" = 3 ] || exit 9

@@ -6,9 +6,9 @@ use std::time::UNIX_EPOCH;
 
 use serde_json::{Value, json};
 
-use super::{run_once, two_regions, two_small_regions};
+use super::{two_regions, two_small_regions};
 use crate::diff::stand_in::{response, serve};
-use crate::support::{RunResult, Shell, sample};
+use crate::support::{RunResult, Shell, run_once, sample};
 
 struct QuietDay(Shell);
 

@@ -3,8 +3,8 @@
 use std::os::unix::fs::PermissionsExt;
 use std::process::Stdio;
 
-use super::{json, run_once, two_regions};
-use crate::support::{RunResult, Shell, sample};
+use super::{json, two_regions};
+use crate::support::{RunResult, Shell, run_once, sample};
 
 pub(super) const RUN: &str = "run dr --until pg.promote";
 pub(super) const DECIDE: &str = "approve dr decide.lost --because gone --confirm east";

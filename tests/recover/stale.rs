@@ -1,7 +1,8 @@
 //! A plan that is older than a restore must not bring back the archive which that restore has abandoned.
 
 use super::runs::Outage;
-use super::{run_once, two_regions};
+use super::two_regions;
+use crate::support::run_once;
 
 const START: &str = "run dr --until tell";
 

@@ -8,9 +8,11 @@ use hagen::blueprint::{Blueprint, load};
 use hagen::render::{ArtifactSet, Engine, Selection, render};
 
 mod objects;
+mod recording;
 mod shell;
 mod sweep;
 
+pub(crate) use recording::{Recording, run_once, with_tree};
 pub use shell::{RunResult, Shell, hagen_command};
 pub(crate) use sweep::{is_full_sweep, sample};
 
@@ -111,14 +113,6 @@ pub fn load_blueprint(path: &str, environment: Option<&str>) -> Blueprint {
     loaded
         .blueprint
         .unwrap_or_else(|| panic!("{path}: {:#?}", loaded.problems))
-}
-
-/// The base of the rules' fixtures without PostgreSQL, which takes a third of the time of a check. No rule finds
-/// anything in it.
-pub fn small_base() -> String {
-    let (before, rest) = include_str!("../rules/base.yaml").split_once("\npostgres:\n").unwrap();
-    let before: Vec<&str> = before.lines().filter(|line| !line.contains("postgres.main")).collect();
-    before.join("\n") + &rest[rest.find("\nredis:\n").unwrap()..]
 }
 
 /// The files of a fixture: one, or all of a directory.

@@ -5,6 +5,8 @@ use std::process::{Command, Output, Stdio};
 
 use tempfile::TempDir;
 
+use super::is_full_sweep;
+
 /// A day on which the waivers of the shipped blueprints hold.
 const TODAY: &str = "2027-01-01";
 
@@ -25,6 +27,10 @@ pub fn hagen_command<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Comman
         .args(arguments)
         .env_remove("NO_COLOR")
         .env("RUST_LIB_BACKTRACE", "0");
+    // The tests already use every core, so more threads would only spin. A full sweep keeps them, to find races.
+    if !is_full_sweep() {
+        command.env("RAYON_NUM_THREADS", "1");
+    }
     command
 }
 
@@ -162,6 +168,9 @@ impl Shell {
             "user.email=t@example.org",
             "-c",
             "init.defaultBranch=main",
+            // In the background, it would create and delete files while a test copies the repository.
+            "-c",
+            "maintenance.auto=false",
         ]);
         RunResult::new(line, command.args(line.split(' ')).output().unwrap())
     }
