@@ -47,8 +47,7 @@ const STAND_IN: &str = "hagenLongPattern";
 #[cfg(feature = "promql")]
 fn without_long_patterns(text: &str) -> (String, Vec<&str>) {
     const LONG: usize = 100;
-    // Without these characters, every second part between double quotes is a string literal.
-    if text.contains(['\\', '\'', '`', '#']) || text.contains(STAND_IN) {
+    if !has_plain_literals(text) || text.contains(STAND_IN) {
         return (String::new(), Vec::new());
     }
     let mut parts = Vec::<Cow<'_, str>>::new();
@@ -81,7 +80,10 @@ pub(crate) fn validate(text: &str) -> Result<(), String> {
     }
     check_limits(text)?;
     #[cfg(feature = "promql")]
-    parser::parse(text)?;
+    if parser::parse(&with_short_lists(text)).is_err() {
+        // The message must quote the user's own pattern.
+        parser::parse(text)?;
+    }
     KNOWN.with_borrow_mut(|known| {
         // Rules of a thousand services have a few dozen shapes; whatever has more is read each time.
         if known.len() < MAX_CACHED_SHAPES {
@@ -89,6 +91,54 @@ pub(crate) fn validate(text: &str) -> Result<(), String> {
         }
     });
     Ok(())
+}
+
+/// The expression without the inner names of its lists: `pod=~"(a|b|c|d)-.+"` becomes `pod=~"(a|d)-.+"`.
+///
+/// The parser compiles every regular expression, which is slow for a list of fifty services. A plain name between two
+/// bars is always valid and never matches the empty string, so leaving it out does not change the parser's verdict.
+#[cfg(feature = "promql")]
+fn with_short_lists(text: &str) -> Cow<'_, str> {
+    if !has_plain_literals(text) {
+        return text.into();
+    }
+
+    let mut parts = Vec::<Cow<'_, str>>::new();
+    for (at, part) in text.split('"').enumerate() {
+        let is_literal = at % 2 == 1;
+        parts.push(if is_literal { shorten_list(part) } else { part.into() });
+    }
+    parts.join("\"").into()
+}
+
+/// Leaves out the plain names between the first and the last bar of a pattern.
+#[cfg(feature = "promql")]
+fn shorten_list(pattern: &str) -> Cow<'_, str> {
+    let Some((list, last)) = pattern.rsplit_once('|') else {
+        return pattern.into();
+    };
+    // In a character class, a bar is an ordinary character, and `z-a` is an invalid range.
+    if list.contains('[') {
+        return pattern.into();
+    }
+
+    let is_name = |text: &str| !text.is_empty() && text.chars().all(is_name_character);
+    let mut alternatives = list.split('|');
+    let first = alternatives.next();
+    let others = alternatives.filter(|alternative| !is_name(alternative));
+    Vec::from_iter(first.into_iter().chain(others).chain([last]))
+        .join("|")
+        .into()
+}
+
+/// Whether every second part between double quotes is a string literal. Escapes, other quotes and comments break that.
+#[cfg(feature = "promql")]
+fn has_plain_literals(text: &str) -> bool {
+    !text.contains(['\\', '\'', '`', '#'])
+}
+
+const fn is_name_character(character: char) -> bool {
+    character.is_ascii_alphanumeric() || character == '-' || character == '_'
 }
 
 /// Whether an expression is larger than what the parser is given: whether it is PromQL is then unknown.
@@ -313,7 +363,7 @@ fn mask_names(text: &str, shape: &mut String) {
     let mut class = false;
     let mut run = false;
     for c in text.chars() {
-        let plain = !class && (c.is_ascii_alphanumeric() || c == '-' || c == '_');
+        let plain = !class && is_name_character(c);
         if !plain {
             shape.push(c);
         } else if !run {
@@ -326,7 +376,7 @@ fn mask_names(text: &str, shape: &mut String) {
 
 #[cfg(all(test, feature = "promql"))]
 mod tests {
-    use super::{Expression, read, validate};
+    use super::{Expression, read, validate, with_short_lists};
 
     #[test]
     fn a_long_pattern_is_read_and_judged_like_a_short_one() {
@@ -345,6 +395,22 @@ mod tests {
             read(&format!("{{pod=~\"{list}|\"}}")).is_err(),
             "it also matches series without the label"
         );
+    }
+
+    #[test]
+    fn a_shortened_list_gets_the_verdict_of_the_whole_list() {
+        assert_eq!(with_short_lists("up{pod=~\"(a|b|c|d)-.+\"}"), "up{pod=~\"(a|d)-.+\"}");
+
+        let pieces = ["", "a", "z-a", "(", ")", "[", "]", "*", "b*", "{2", "}", "(?"];
+        for first in pieces {
+            for middle in pieces {
+                for last in pieces {
+                    let text = format!("{{pod=~\"{first}|{middle}|name|{last}\"}}");
+                    let is_valid = |text: &str| promql_parser::parser::parse(text).is_ok();
+                    assert_eq!(is_valid(&with_short_lists(&text)), is_valid(&text), "{text}");
+                }
+            }
+        }
     }
 
     #[test]
