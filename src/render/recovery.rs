@@ -132,16 +132,13 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
                 template: TEMPLATE,
                 origins,
             };
-            jobs.push(
-                file,
-                &RecoveryPage {
-                    plan: commands,
-                    has_sources: !blueprint.spec.sources.is_empty(),
-                    directory: format!("dr/{page}-{name}"),
-                    unready_survivor: unready_survivor(blueprint, &intent),
-                    ..self::build_page(&assessed_procedure(plan, &intent, &inputs))
-                },
-            );
+            jobs.push_derived(file, || RecoveryPage {
+                plan: commands.clone(),
+                has_sources: !blueprint.spec.sources.is_empty(),
+                directory: format!("dr/{page}-{name}"),
+                unready_survivor: unready_survivor(blueprint, &intent),
+                ..self::build_page(&assessed_procedure(plan, &intent, &inputs))
+            });
         };
         let to = Intent::choose_survivor(blueprint, name);
         let unready = Intent::unready_survivor(blueprint, name);
@@ -210,7 +207,7 @@ fn render_restores(plan: &Plan<'_>, inputs: &Inputs<'_>, jobs: &mut Jobs<'_>) {
                 at: None,
             },
         );
-        let page = RecoveryPage {
+        let derive_page = || RecoveryPage {
             title: format!("Restore PostgreSQL {name}"),
             plan: vec![plan_command(
                 plan,
@@ -225,7 +222,7 @@ fn render_restores(plan: &Plan<'_>, inputs: &Inputs<'_>, jobs: &mut Jobs<'_>) {
         };
         let path = format!("runbooks/restore-postgres-{name}.md");
         let origins = vec![path!["postgres", name]];
-        jobs.push(
+        jobs.push_derived(
             File {
                 path,
                 kind: ArtifactKind::Markdown,
@@ -233,7 +230,7 @@ fn render_restores(plan: &Plan<'_>, inputs: &Inputs<'_>, jobs: &mut Jobs<'_>) {
                 template: RESTORE_TEMPLATE,
                 origins,
             },
-            &page,
+            derive_page,
         );
     }
 }
