@@ -167,8 +167,10 @@ impl<'a> ByLabel<'a> {
 
     /// Whether one of them has a label of this name.
     pub(crate) fn has_key(&self, key: &str) -> bool {
+        // The literal `""` has no address, and comparing it makes the vectorised `memcmp` of some processors very slow.
+        let least_value = &key[..0];
         self.0
-            .range((key, "")..)
+            .range((key, least_value)..)
             .next()
             .is_some_and(|((known, _), _)| *known == key)
     }

@@ -56,7 +56,8 @@ impl<'v, 'a> RegionObjects<'v, 'a> {
         for object in all_objects(self.files) {
             let version = text_at(object.node, &["apiVersion"]).unwrap_or_default();
             let group = version.rsplit_once('/').map_or("", |(group, _)| group);
-            if let Some(first) = seen.insert((group, object.kind(), object.namespace(), object.name()), object) {
+            // The name comes first, because it decides nearly every comparison.
+            if let Some(first) = seen.insert((object.name(), object.kind(), object.namespace(), group), object) {
                 let line = first.node.span.start;
                 let place = if first.node.span.file == object.node.span.file {
                     "in this file"
