@@ -11,9 +11,11 @@ use crate::knowledge::units::Duration;
 /// A switch with one of these words in its name does not turn backups on.
 const OTHER_SWITCH_WORDS: &str = "debug disable disabled dry no restore skip";
 const RETENTION_WORDS: &str = "keep retain retention ttl";
+/// These words often name a retention. They also name other settings, such as a key for the encryption tool age.
+const POSSIBLE_RETENTION_WORDS: &str = "age expire expires expiration expiry history";
 const SCHEDULE_WORDS: &str = "schedule cron";
-/// A setting with one of these words keeps finished Jobs or connections, not backups.
-const OTHER_RETENTION_WORDS: &str = "alive finished job jobs";
+/// A setting with one of these words keeps something other than backups, such as finished Jobs or connections.
+const OTHER_RETENTION_WORDS: &str = "alive finished job jobs revision token";
 
 pub(super) const COUNT_KEYS: &str = "count instances members nodes replicaCount replicas size";
 pub(super) const PAUSE_KEYS: &str = "hibernate pause paused shutdown stopped";
@@ -60,7 +62,8 @@ pub(super) fn describe_weaker_backup(name: &str, before: &str, after: &str) -> O
         return None;
     }
 
-    let is_retention = has_word(name, RETENTION_WORDS) && !has_word(name, OTHER_RETENTION_WORDS);
+    let keeps_backups = !has_word(name, OTHER_RETENTION_WORDS);
+    let is_retention = keeps_backups && has_word(name, RETENTION_WORDS);
     let is_schedule = has_word(name, SCHEDULE_WORDS);
     if is_retention && is_schedule && read_schedule(before).longest_gap().is_some() {
         // Such a schedule removes old backups, and takes none.
@@ -69,6 +72,10 @@ pub(super) fn describe_weaker_backup(name: &str, before: &str, after: &str) -> O
         describe_retention_change(before, after)
     } else if is_schedule {
         describe_schedule_change(before, after)
+    } else if keeps_backups && has_word(name, POSSIBLE_RETENTION_WORDS) {
+        // The name alone proves too little, so both values must also be counts or periods.
+        let is_shorter = RetentionChange::between(before, after) == RetentionChange::Shorter;
+        is_shorter.then_some("backups may be kept for a shorter time")
     } else {
         None
     }

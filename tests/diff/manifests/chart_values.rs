@@ -107,6 +107,23 @@ fn a_retention_is_compared_in_the_dialect_that_reads_both_values() {
 }
 
 #[test]
+fn a_retention_is_also_found_under_an_ambiguous_name() {
+    const SHORTER: (i32, &str) = (1, "may be kept for a shorter time");
+    const PASSES: (i32, &str) = (0, "only its values");
+    for (key, before, after, (code, expected)) in [
+        ("maxAge", "30d", "7d", SHORTER),
+        ("expireAfter", "720h", "48h", SHORTER),
+        ("history", "14", "3", SHORTER),
+        ("maxAge", "30d", "90d", PASSES),
+        ("ageRecipient", "age1old", "age1new", PASSES),
+        ("successfulJobsHistoryLimit", "14", "3", PASSES),
+    ] {
+        let values = format!("backups: {{{key}: {before}}}");
+        check_edit("app", &values, [before, after], code, expected);
+    }
+}
+
+#[test]
 fn a_schedule_must_keep_running() {
     for (key, before, after, code, expected) in [
         ("schedule", "0 0 2 * * *", "0 0 2 31 2 *", 1, "never runs"),
