@@ -171,14 +171,24 @@ impl ComparedBackup {
         self.reach = match job.destination(dump) {
             DumpDestination::Pod(_) => Some(DumpReach::Pod),
             DumpDestination::Volume(volume) => {
-                self.retention = job.steps.iter().filter_map(|step| step.retention(volume)).min();
-                self.written_retention
-                    .extend(self.retention.map(|time| time.to_string()));
+                self.add_cleanup(job, volume);
                 Some(DumpReach::Volume)
             }
             DumpDestination::Remote => Some(DumpReach::Remote),
             DumpDestination::Unknown => None,
         };
+    }
+
+    /// A script removes old dumps by their age or by their number. If it does both, the shorter time applies.
+    fn add_cleanup(&mut self, job: &BackupJob<'_, Value>, volume: &str) {
+        let age = job.steps.iter().filter_map(|step| step.retention(volume)).min();
+        let count = job.steps.iter().filter_map(|step| step.kept_files(volume)).min();
+        self.written_retention.extend(age.map(|age| age.to_string()));
+        self.written_retention.extend(count.map(|count| count.to_string()));
+
+        let spanned = count.zip(self.gap);
+        let spanned = spanned.map(|(count, gap)| Duration::from_secs(u64::from(count) * gap.secs()));
+        self.retention = age.into_iter().chain(spanned).min();
     }
 
     /// What is lost if `new` takes the place of this backup.

@@ -12,7 +12,7 @@ use crate::knowledge::units::Duration;
 const OTHER_SWITCH_WORDS: &str = "debug disable disabled dry no restore skip";
 const RETENTION_WORDS: &str = "keep retain retention ttl";
 /// These words often name a retention. They also name other settings, such as a key for the encryption tool age.
-const POSSIBLE_RETENTION_WORDS: &str = "age expire expires expiration expiry history";
+const POSSIBLE_RETENTION_WORDS: &str = "age expire expires expiration expiry history lifespan lifetime";
 const SCHEDULE_WORDS: &str = "schedule cron";
 /// A setting with one of these words keeps something other than backups, such as finished Jobs or connections.
 const OTHER_RETENTION_WORDS: &str = "alive finished job jobs revision token";

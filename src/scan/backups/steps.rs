@@ -7,9 +7,9 @@ use crate::knowledge::image::image_program;
 use crate::knowledge::units::Duration;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::containers::{ContainerText, ContainerView, command_line, is_within};
-use crate::scan::dumps::{DumpCommand, is_local, is_upload, output_file};
+use crate::scan::dumps::{DumpCommand, command_words, is_local, is_upload, output_file};
 use crate::scan::shell::expansion::{basename, expand_variables};
-use crate::scan::shell::{ScriptCommand, ShellOptions, flatten_commands, parse_script};
+use crate::scan::shell::{ScriptCommand, ScriptWord, ShellOptions, flatten_commands, parse_script};
 
 /// A transfer tool sends files only with one of these words. It also lists, deletes and pings.
 const SENDING_WORDS: &str = "cp mv copy copyto move sync mirror put pipe rcat upload upload-batch put-object backup \
@@ -49,6 +49,8 @@ pub(crate) struct JobStep<'v, T = serde_json::Value> {
     pub dump: Option<StepDump>,
     pub is_transfer: bool,
     pub is_local: bool,
+    /// How many files remain, if it lists files for a pipeline that deletes all others.
+    kept_files: Option<u16>,
 }
 
 /// The values of the flags that begin with one of `prefixes`.
@@ -122,6 +124,35 @@ fn read_dump<T: ObjectTree>(
         hides_failure: dump.hides_failure(runs),
         written_path: dump.output_path().map(str::to_owned),
         certain_path: variables.expand_certain(dump.output_path().unwrap_or_default()),
+    }
+}
+
+/// The number of files that a pipeline such as `ls -t | tail -n +8 | xargs rm` keeps.
+fn read_kept_files<T: ObjectTree>(run: &ScriptCommand<'_>, variables: &JobVariables<'_, T>) -> Option<u16> {
+    let expand_all = |words: &[ScriptWord]| Vec::from_iter(words.iter().map(|word| variables.expand(&word.text)));
+    let commands = Vec::from_iter(run.downstream.iter().map(command_words).map(expand_all));
+    let (program, arguments) = commands.last()?.split_first()?;
+    let deletes = basename(program) == "xargs" && arguments.iter().any(|word| lists_word("rm unlink", basename(word)));
+    if !deletes {
+        return None;
+    }
+    commands.iter().find_map(|words| count_skipped_lines(words))
+}
+
+/// The number of lines that `tail -n +N` or `head -n -N` does not pass on.
+fn count_skipped_lines(words: &[String]) -> Option<u16> {
+    let count = words.last()?.trim_start_matches("--lines=").trim_start_matches("-n");
+    match basename(words.first()?) {
+        "tail" => count.strip_prefix('+')?.parse::<u16>().ok()?.checked_sub(1),
+        // Without the flag, `head -7` passes on the first seven lines.
+        "head"
+            if words
+                .iter()
+                .any(|word| word.starts_with("-n") || word.starts_with("--lines")) =>
+        {
+            count.strip_prefix('-')?.parse().ok()
+        }
+        _ => None,
     }
 }
 
@@ -226,6 +257,7 @@ pub(super) fn read_steps<'v, T: ObjectTree>(view: &'v ContainerView<'v, T>) -> V
                 dump,
                 is_transfer,
                 is_local,
+                kept_files: read_kept_files(run, &variables),
             });
         }
     }
@@ -279,6 +311,17 @@ impl<T: ObjectTree> JobStep<'_, T> {
             let matches_pattern = path.split_once('*').is_some_and(|(start, _)| file.starts_with(start));
             path.starts_with(file) || is_within(file, &path) || matches_pattern
         })
+    }
+
+    /// The number of files that it leaves on a volume, if it deletes the others.
+    pub(crate) fn kept_files(&self, volume: &str) -> Option<u16> {
+        let count = self.kept_files.filter(|_| lists_word("ls find", self.program()))?;
+        let mut paths = Vec::from_iter(self.paths());
+        if paths.is_empty() {
+            paths.push(self.directory.clone());
+        }
+        let lists_volume = paths.iter().any(|path| self.view.volume_at(path) == Some(volume));
+        lists_volume.then_some(count)
     }
 
     /// The age at which it deletes files from a volume.

@@ -386,6 +386,18 @@ backups:
       - "containers: => volumes: [{name: out, persistentVolumeClaim: {claimName: dumps}}]\n          containers:"
     edit: ["+30 => +2"]
     risk: data-loss
+  - with: dump
+    given: &newest
+      - "pg_dump, -f, /out/all.sql] => sh, -c, 'pg_dump -f /out/a.sql; ls -t /out/*.sql | tail -n +8 | xargs rm -f'], volumeMounts: [{name: out, mountPath: /out}]"
+      - "containers: => volumes: [{name: out, persistentVolumeClaim: {claimName: dumps}}]\n          containers:"
+    edit: ["+8 => +2"]
+    risk: data-loss
+    says: retention is shorter
+  - {with: dump, given: *newest, edit: ["+8 => +31"], risk: reload}
+  - {with: dump, given: *newest, edit: ["0 2 * * * => 0 2,14 * * *"], risk: reload}
+  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 => cd /out; ls | head -n -3"], risk: data-loss}
+  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 => ls -t /tmp/*.log | tail -n +2"], risk: reload}
+  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 | xargs rm -f => find /out -mtime +1 -delete"], risk: data-loss}
   - {with: web, given: &days ["DB_HOST, value: orders-rw => BACKUP_KEEP_DAYS, value: '30'"], edit: ["30 => 7"], risk: data-loss}
   - {with: web, given: *days, edit: ["30 => 4w"], risk: data-loss, says: cannot compare the two retentions}
   - {with: web, given: *days, edit: ["30 => 100"], risk: rolling-restart}
