@@ -30,6 +30,8 @@ struct RootReadme<'a> {
     versions: Vec<&'static SupportedVersions>,
     secrets: Vec<SecretKeyRow>,
     secret_rules: SecretRules,
+    /// Whether the user must run `secrets.sh --renew` regularly.
+    needs_renewal: bool,
     /// Whether the Secrets differ from region to region.
     differ: bool,
     /// Whether a data store on Kubernetes waits for people after a change.
@@ -115,6 +117,7 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
             .collect(),
         versions: version_rows(plan, jobs),
         differ: secrets.iter().any(|key| !key.is_needed_everywhere()),
+        needs_renewal: secrets.iter().any(SecretKeyRow::needs_renewal),
         secrets,
         secret_rules: SecretRules::new(plan),
         by_hand: regions

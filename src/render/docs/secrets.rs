@@ -5,7 +5,7 @@ use serde::Serialize;
 use crate::blueprint::raw::SecretRef;
 use crate::plan::Plan;
 use crate::plan::required_secrets::required_secrets;
-use crate::plan::secrets::{KeySource, KeySupply, SecretSources, input_variable};
+use crate::plan::secrets::{CertificateSource, KeySource, KeySupply, SecretSources, input_variable};
 
 /// A key of a Secret that `secrets.sh` puts into the namespace.
 #[derive(Serialize)]
@@ -18,12 +18,18 @@ pub(super) struct SecretKeyRow {
     variable: Option<String>,
     /// The regions that need it.
     regions: String,
+    /// Whether it belongs to a certificate that `secrets.sh` signs by default, and that no controller renews.
+    needs_renewal: bool,
 }
 
 impl SecretKeyRow {
     /// Whether every region needs it.
     pub(super) fn is_needed_everywhere(&self) -> bool {
         self.regions == EVERYWHERE
+    }
+
+    pub(super) const fn needs_renewal(&self) -> bool {
+        self.needs_renewal
     }
 }
 
@@ -42,6 +48,10 @@ pub(super) fn manual_keys(plan: &Plan<'_>) -> Vec<SecretKeyRow> {
             } else {
                 required.regions.join(", ")
             };
+            let needs_renewal = matches!(
+                sources.of_certificate(&name, key),
+                Some(CertificateSource::Signed(certificate)) if !certificate.is_on_request
+            );
             rows.push(SecretKeyRow {
                 secret: name.clone(),
                 key: key.to_owned(),
@@ -49,6 +59,7 @@ pub(super) fn manual_keys(plan: &Plan<'_>) -> Vec<SecretKeyRow> {
                 source: describe_supply(sources.supply(&name, key)),
                 variable: sources.is_provided(&name, key).then(|| input_variable(&name, key)),
                 regions,
+                needs_renewal,
             });
         }
     }

@@ -96,6 +96,16 @@ fn the_starter_needs_one_command_and_no_value_is_printed_or_passed_as_an_argumen
 }
 
 #[test]
+fn the_readme_asks_for_renewals_only_if_the_script_signs_a_certificate() {
+    let request = "Run the same command with `--renew` every month";
+    let under_patroni = system(include_str!("blueprint.yaml"));
+    assert!(under_patroni.read("out/README.md").contains(request));
+
+    // CloudNativePG signs and renews its own certificates.
+    assert!(!system(STARTER).read("out/README.md").contains(request));
+}
+
+#[test]
 fn no_path_leads_into_the_rendered_output() {
     let shell = system(STARTER);
     bash(

@@ -57,7 +57,10 @@ fn a_later_region_gets_the_passwords_and_the_authority_from_the_first_cluster() 
     )
     .exits(0);
 
-    bash(&shell, "out/secrets.sh --apply --renew").exits(0);
+    // The runbook for an expired certificate gives this command, and expects these words.
+    bash(&shell, "out/secrets.sh --apply --renew")
+        .exits(0)
+        .prints("signed for 397 days");
     let key = value(&shell, "kept/east/main-tls", "tls.key");
     assert_eq!(value(&shell, "clusters/east/main-tls", "tls.key"), key);
     shell.write("ca.crt", &value(&shell, "kept/east/main-tls", "ca.crt"));
