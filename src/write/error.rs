@@ -150,7 +150,7 @@ impl fmt::Display for WriteError {
                 if conflicts.iter().all(|c| c.kind.can_be_forced()) {
                     write!(
                         f,
-                        "next: move the change into the blueprint or a template, or overwrite it with --force"
+                        "next: move the change into the blueprint, a patch or a template, or overwrite it with --force"
                     )
                 } else {
                     write!(f, "next: move these files away, or render into another directory")
