@@ -23,7 +23,7 @@ spec:
           restartPolicy: Never
           containers:
             - name: job
-              image: postgres:17
+              image: postgres:18
               command: [sh, -c, {script:?}]
               volumeMounts: [{{name: out, mountPath: /out}}, {{name: conf, mountPath: /conf}}]
           volumes:
@@ -106,6 +106,30 @@ fn a_job_counts_only_if_it_runs_and_saves_the_data() {
                 .to_string()
                 .contains(&format!("CronJob {name} is not counted"))
         );
+    }
+}
+
+#[test]
+fn pg_dump_cannot_save_a_newer_server() {
+    let job = |name, image, script| cron_job(name, script, "").replace("postgres:18", image);
+    let blueprint = import_with_stores(&[
+        job("older", "postgres:15-alpine", DUMP),
+        job("newer", "postgres:19", DUMP),
+        job("own-version", "backup-tools:15", DUMP),
+        job("remote", "postgres:15", "kubectl exec db-0 -- pg_dumpall >/out/all.sql"),
+        job(
+            "installed",
+            "postgres:15",
+            &format!("apt-get install -y postgresql-client-18; {DUMP}"),
+        ),
+    ]);
+    let backups = &blueprint["stores"]["db"]["backups"];
+    assert_eq!(
+        backups["older"]["unusable"],
+        "its pg_dumpall is older than the server, and refuses to dump it"
+    );
+    for name in ["newer", "own-version", "remote", "installed"] {
+        assert_fields(&backups[name], "claim: dumps, unusable: null");
     }
 }
 

@@ -10,7 +10,7 @@ use super::possible::{BackupReach, PossibleBackup};
 use super::unread::STATE_AGE;
 use crate::blueprint::doubts::Doubt;
 use crate::blueprint::units::Duration;
-use crate::import::draft::Draft;
+use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::origins::Origin;
 use crate::import::stores::charts::server::StoreServer;
@@ -18,8 +18,8 @@ use crate::import::stores::lasting_volumes::{LastingVolume, lasting_volumes};
 use crate::import::stores::object_store::locate_endpoint;
 use crate::import::workload::ImportedWorkload;
 use crate::knowledge::date::timestamp_seconds;
-use crate::knowledge::engines::EngineFamily;
-use crate::knowledge::image::image_program;
+use crate::knowledge::engines::{EngineFamily, lists_word};
+use crate::knowledge::image::{ImageName, image_program};
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::backup_clues::BackupClues;
 use crate::kubernetes::service_hosts::service_behind;
@@ -109,6 +109,12 @@ pub(super) fn read_cron_jobs(
 /// Only its name tells the destination of an unknown tool from a source whose workload was not read.
 fn is_backup_claim(name: &str) -> bool {
     has_word(name, "backup backups dump dumps")
+}
+
+/// The tag of any other image may be the version of something other than PostgreSQL.
+fn postgres_image_major(image: &str) -> Option<u32> {
+    let is_postgres = lists_word("postgres postgresql postgis pgvector timescaledb", image_program(image));
+    ImageName::parse(image).postgres_major().filter(|_| is_postgres)
 }
 
 /// Whether a container that runs all the time may make backups on a schedule of its own.
@@ -303,6 +309,15 @@ impl BackupCronJob<'_> {
                 &field,
                 "dump the whole database",
             );
+        } else if let Some(needed) = self.find_newer_server(target, step) {
+            backup.reject(
+                &format!(
+                    "its {} is older than the server, and refuses to dump it",
+                    step.program()
+                ),
+                &step.view.origin("image").field,
+                &format!("use an image of PostgreSQL {needed} or later"),
+            );
         } else if dump.is_filtered {
             return Err("its dump has a filter, which may leave data out");
         } else if target.spec.shard_count() > 1 {
@@ -362,12 +377,24 @@ impl BackupCronJob<'_> {
         Ok((BackupSubject::Store(store), backup))
     }
 
+    fn find_server<'s>(&'s self, service: &'s str) -> Option<StoreServer<'s>> {
+        StoreServer::find(self.objects, service, self.draft.services.get(service)?)
+    }
+
+    /// The major version of the server, if the step dumps it with the programs of an earlier version.
+    fn find_newer_server(&self, target: &ImportedStore, step: &JobStep<'_>) -> Option<u32> {
+        // With a path, with `kubectl exec` or after an installation, the program may not be that of the job's image.
+        let installs = |step: &JobStep<'_>| lists_word("apk apt apt-get", step.program());
+        if !lists_word("pg_dump pg_dumpall", step.words.first()?) || self.job.steps.iter().any(installs) {
+            return None;
+        }
+        let server = self.find_server(target.spec.services.first()?.as_str())?;
+        let needed = postgres_image_major(server.main.image())?;
+        (postgres_image_major(step.view.image())? < needed).then_some(needed)
+    }
+
     fn misses_database(&self, service: &str, step: &JobStep<'_>) -> bool {
-        let server = self
-            .draft
-            .services
-            .get(service)
-            .and_then(|workload| StoreServer::find(self.objects, service, workload));
+        let server = self.find_server(service);
         let created = server.as_ref().and_then(|server| server.variable(&["DB", "DATABASE"]));
         let Some(created) = created.filter(|name| !["postgres", "repmgr"].contains(name)) else {
             return false;
