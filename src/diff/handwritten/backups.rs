@@ -44,6 +44,8 @@ pub(super) struct ComparedBackup {
     has_log: bool,
     /// `None` unless it is a single dump whose script shows where it goes.
     reach: Option<DumpReach>,
+    /// The PVC that keeps that dump, if it is not uploaded.
+    claim: Option<String>,
 }
 
 /// The safest place that a dump gets to.
@@ -124,6 +126,7 @@ impl ComparedBackup {
             written_retention: texts_of(fields.all(&row.retention)),
             destination,
             reach: None,
+            claim: None,
             has_log: row.log.as_ref().is_some_and(|log| fields.is_on(&log.enabled)),
         })
     }
@@ -172,6 +175,8 @@ impl ComparedBackup {
             DumpDestination::Pod(_) => Some(DumpReach::Pod),
             DumpDestination::Volume(volume) => {
                 self.add_cleanup(job, volume);
+                let claim = job.pod.volume(volume).at("persistentVolumeClaim.claimName");
+                self.claim = claim.as_str().map(str::to_owned);
                 Some(DumpReach::Volume)
             }
             DumpDestination::Remote => Some(DumpReach::Remote),
@@ -198,12 +203,14 @@ impl ComparedBackup {
         let is_shorter = self.written_retention != new.written_retention
             && new.retention.is_some()
             && (self.retention.is_none() || new.retention < self.retention);
+        // A dump that leaves its PVC for an upload only gets safer.
+        let has_other_claim = self.claim.is_some() && new.claim.is_some() && self.claim != new.claim;
 
         if !has_targets || !new.limits.is_subset(&self.limits) {
             Some(BackupLoss::Narrowed)
         } else if new.reach.is_some() && new.reach < self.reach {
             Some(BackupLoss::Nearer)
-        } else if self.destination != new.destination {
+        } else if self.destination != new.destination || has_other_claim {
             Some(BackupLoss::Moved)
         } else if self.has_log && !new.has_log {
             Some(BackupLoss::NoLog)

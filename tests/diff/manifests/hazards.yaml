@@ -393,6 +393,8 @@ backups:
     edit: ["+8 => +2"]
     risk: data-loss
     says: retention is shorter
+  - {with: dump, given: *newest, edit: ["claimName: dumps => claimName: data"], risk: data-loss}
+  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 | xargs rm -f => aws s3 cp /out/a.sql s3://b/"], risk: reload}
   - {with: dump, given: *newest, edit: ["+8 => +31"], risk: reload}
   - {with: dump, given: *newest, edit: ["0 2 * * * => 0 2,14 * * *"], risk: reload}
   - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 => cd /out; ls | head -n -3"], risk: data-loss}
