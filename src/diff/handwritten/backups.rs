@@ -21,6 +21,7 @@ use crate::kubernetes::data_hints::lasting_sections;
 use crate::kubernetes::fields::RowFields;
 use crate::kubernetes::retention::read_retention;
 use crate::kubernetes::tree::ObjectTree;
+use crate::scan::backups::cleanup::CleanupLimit;
 use crate::scan::backups::{BackupJob, DumpDestination};
 use crate::scan::containers::ContainerView;
 
@@ -40,6 +41,8 @@ pub(super) struct ComparedBackup {
     /// `None` if backups are kept for ever, or for an unknown time.
     retention: Option<Duration>,
     written_retention: BTreeSet<String>,
+    /// The arguments with which its script deletes dumps by a limit that hagen cannot read.
+    unread_cleanups: BTreeSet<String>,
     destination: BTreeSet<String>,
     has_log: bool,
     /// `None` unless it is a single dump whose script shows where it goes.
@@ -60,6 +63,7 @@ enum DumpReach {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum BackupLoss {
     Rarer(Duration, Duration),
+    UnreadRetention,
     ShorterRetention,
     NoLog,
     Moved,
@@ -124,6 +128,7 @@ impl ComparedBackup {
             gap,
             retention: read_retention(row, fields, gap),
             written_retention: texts_of(fields.all(&row.retention)),
+            unread_cleanups: BTreeSet::new(),
             destination,
             reach: None,
             claim: None,
@@ -186,14 +191,23 @@ impl ComparedBackup {
 
     /// A script removes old dumps by their age or by their number. If it does both, the shorter time applies.
     fn add_cleanup(&mut self, job: &BackupJob<'_, Value>, volume: &str) {
-        let age = job.steps.iter().filter_map(|step| step.retention(volume)).min();
-        let count = job.steps.iter().filter_map(|step| step.kept_files(volume)).min();
-        self.written_retention.extend(age.map(|age| age.to_string()));
-        self.written_retention.extend(count.map(|count| count.to_string()));
-
-        let spanned = count.zip(self.gap);
-        let spanned = spanned.map(|(count, gap)| Duration::from_secs(u64::from(count) * gap.secs()));
-        self.retention = age.into_iter().chain(spanned).min();
+        let mut times = Vec::new();
+        for limit in job.steps.iter().flat_map(|step| step.cleanup_limits(volume)) {
+            match limit {
+                CleanupLimit::Age(age) => {
+                    self.written_retention.insert(age.to_string());
+                    times.push(*age);
+                }
+                CleanupLimit::Count(count) => {
+                    self.written_retention.insert(count.to_string());
+                    times.extend(self.gap.map(|gap| Duration::from_secs(u64::from(*count) * gap.secs())));
+                }
+                CleanupLimit::Unread(argument) => {
+                    self.unread_cleanups.insert(argument.clone());
+                }
+            }
+        }
+        self.retention = times.into_iter().min();
     }
 
     /// What is lost if `new` takes the place of this backup.
@@ -216,6 +230,8 @@ impl ComparedBackup {
             Some(BackupLoss::NoLog)
         } else if is_shorter {
             Some(BackupLoss::ShorterRetention)
+        } else if !new.unread_cleanups.is_subset(&self.unread_cleanups) {
+            Some(BackupLoss::UnreadRetention)
         } else {
             let (before, after) = self.gap.zip(new.gap)?;
             is_much_rarer(before, after).then_some(BackupLoss::Rarer(before, after))
@@ -229,6 +245,10 @@ impl BackupLoss {
             Self::Rarer(before, after) => (
                 &*format!("the time between two backups grows from {before:#} to {after:#}, so a restore loses more"),
                 "keep the schedule, unless your RPO allows the longer time",
+            ),
+            Self::UnreadRetention => (
+                "backups may be kept for a shorter time; hagen cannot tell which dumps the new cleanup deletes",
+                "delete by a known age or count, as with `find -mtime +30` or `ls -t | tail -n +31`",
             ),
             Self::ShorterRetention => (
                 "the retention is shorter, so older backups are deleted",
@@ -262,13 +282,13 @@ impl BackupLoss {
     fn fields(&self, row: Option<&'static BackupRow>) -> Vec<&'static str> {
         let Some(row) = row else {
             return match self {
-                Self::Nearer | Self::ShorterRetention => vec!["command", "args", "volumes"],
+                Self::Nearer | Self::ShorterRetention | Self::UnreadRetention => vec!["command", "args", "volumes"],
                 _ => vec!["suspend", "paused", "enabled", "schedule", "schedules"],
             };
         };
         match self {
             Self::Rarer(..) => field_names([&row.schedule]),
-            Self::ShorterRetention => field_names([&row.retention]),
+            Self::ShorterRetention | Self::UnreadRetention => field_names([&row.retention]),
             Self::NoLog => field_names(row.log.iter().map(|log| &log.enabled)),
             Self::Moved | Self::Nearer => field_names([&row.bucket, &row.endpoint]),
             Self::Narrowed => field_names(row.doubts.iter().map(|it| &it.when).chain([&row.claim, &row.store])),

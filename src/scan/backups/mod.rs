@@ -1,5 +1,6 @@
 //! Follows each dump of a job to the place that keeps it.
 
+pub(crate) mod cleanup;
 pub(crate) mod steps;
 
 use steps::{JobStep, absolute_path, read_steps};

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::cleanup::{CleanupLimit, read_cleanup};
 use crate::knowledge::engines::{EngineFamily, lists_word};
 use crate::knowledge::image::image_program;
 use crate::knowledge::units::Duration;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::containers::{ContainerText, ContainerView, command_line, is_within};
 use crate::scan::dumps::{DumpCommand, command_words, is_local, is_upload, output_file};
-use crate::scan::shell::expansion::{basename, expand_variables};
+use crate::scan::shell::expansion::{basename, expand_arithmetic, expand_variables};
 use crate::scan::shell::{ScriptCommand, ScriptWord, ShellOptions, flatten_commands, parse_script};
 
 /// A transfer tool sends files only with one of these words. It also lists, deletes and pings.
@@ -19,7 +20,6 @@ const FILE_FILTERS: &str = "--include --exclude --iexclude --rinclude --rexclude
     --min-size --min-age --max-depth --older-than";
 /// Leaving these out loses none of the user's data.
 const DISPENSABLE: &str = "lost+found template template0 template1 rdsadmin cloudsqladmin azure_maintenance azure_sys";
-const SECONDS_PER_DAY: u64 = 86_400;
 
 pub(crate) struct StepDump {
     pub family: EngineFamily,
@@ -49,8 +49,8 @@ pub(crate) struct JobStep<'v, T = serde_json::Value> {
     pub dump: Option<StepDump>,
     pub is_transfer: bool,
     pub is_local: bool,
-    /// How many files remain, if it lists files for a pipeline that deletes all others.
-    kept_files: Option<u16>,
+    /// Empty unless it selects old files for deletion.
+    limits: Vec<CleanupLimit>,
 }
 
 /// The values of the flags that begin with one of `prefixes`.
@@ -127,33 +127,10 @@ fn read_dump<T: ObjectTree>(
     }
 }
 
-/// The number of files that a pipeline such as `ls -t | tail -n +8 | xargs rm` keeps.
-fn read_kept_files<T: ObjectTree>(run: &ScriptCommand<'_>, variables: &JobVariables<'_, T>) -> Option<u16> {
+fn read_limits<T: ObjectTree>(run: &ScriptCommand<'_>, variables: &JobVariables<'_, T>) -> Vec<CleanupLimit> {
     let expand_all = |words: &[ScriptWord]| Vec::from_iter(words.iter().map(|word| variables.expand(&word.text)));
-    let commands = Vec::from_iter(run.downstream.iter().map(command_words).map(expand_all));
-    let (program, arguments) = commands.last()?.split_first()?;
-    let deletes = basename(program) == "xargs" && arguments.iter().any(|word| lists_word("rm unlink", basename(word)));
-    if !deletes {
-        return None;
-    }
-    commands.iter().find_map(|words| count_skipped_lines(words))
-}
-
-/// The number of lines that `tail -n +N` or `head -n -N` does not pass on.
-fn count_skipped_lines(words: &[String]) -> Option<u16> {
-    let count = words.last()?.trim_start_matches("--lines=").trim_start_matches("-n");
-    match basename(words.first()?) {
-        "tail" => count.strip_prefix('+')?.parse::<u16>().ok()?.checked_sub(1),
-        // Without the flag, `head -7` passes on the first seven lines.
-        "head"
-            if words
-                .iter()
-                .any(|word| word.starts_with("-n") || word.starts_with("--lines")) =>
-        {
-            count.strip_prefix('-')?.parse().ok()
-        }
-        _ => None,
-    }
+    let downstream = Vec::from_iter(run.downstream.iter().map(command_words).map(expand_all));
+    read_cleanup(&expand_all(run.words), &downstream)
 }
 
 pub(super) fn absolute_path(directory: &str, path: &str) -> String {
@@ -181,7 +158,8 @@ impl<T: ObjectTree> JobVariables<'_, T> {
     }
 
     fn expand(&self, text: &str) -> String {
-        self.view.expand(text, &self.assigned)
+        let substitute = |text: &str| self.view.expand(text, &self.assigned);
+        expand_arithmetic(&substitute(text), |name| substitute(&format!("${name}")))
     }
 
     fn expand_certain(&self, text: &str) -> String {
@@ -257,7 +235,7 @@ pub(super) fn read_steps<'v, T: ObjectTree>(view: &'v ContainerView<'v, T>) -> V
                 dump,
                 is_transfer,
                 is_local,
-                kept_files: read_kept_files(run, &variables),
+                limits: read_limits(run, &variables),
             });
         }
     }
@@ -313,30 +291,21 @@ impl<T: ObjectTree> JobStep<'_, T> {
         })
     }
 
-    /// The number of files that it leaves on a volume, if it deletes the others.
-    pub(crate) fn kept_files(&self, volume: &str) -> Option<u16> {
-        let count = self.kept_files.filter(|_| lists_word("ls find", self.program()))?;
+    /// The limits beyond which it deletes files from a volume.
+    pub(crate) fn cleanup_limits(&self, volume: &str) -> &[CleanupLimit] {
         let mut paths = Vec::from_iter(self.paths());
         if paths.is_empty() {
             paths.push(self.directory.clone());
         }
         let lists_volume = paths.iter().any(|path| self.view.volume_at(path) == Some(volume));
-        lists_volume.then_some(count)
+        if lists_volume { &self.limits } else { &[] }
     }
 
     /// The age at which it deletes files from a volume.
     pub(crate) fn retention(&self, volume: &str) -> Option<Duration> {
-        let deletes = self.program() == "find" && self.paths().any(|path| self.view.volume_at(&path) == Some(volume));
-        let pair = self
-            .words
-            .windows(2)
-            .find(|pair| deletes && lists_word("-mtime -mmin", &pair[0]))?;
-        let count = u64::from(pair[1].strip_prefix('+')?.parse::<u16>().ok()?);
-        // `-mtime +7` matches from the eighth whole day on.
-        Some(Duration::from_secs(if pair[0] == "-mmin" {
-            count * 60
-        } else {
-            (count + 1) * SECONDS_PER_DAY
-        }))
+        self.cleanup_limits(volume).iter().find_map(|limit| match limit {
+            CleanupLimit::Age(age) => Some(*age),
+            CleanupLimit::Count(_) | CleanupLimit::Unread(_) => None,
+        })
     }
 }

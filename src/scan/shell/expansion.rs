@@ -47,3 +47,29 @@ pub(crate) fn expand_variables(text: &str, value: impl Fn(&str, Option<&str>) ->
     }
     filled
 }
+
+/// Evaluates a `$(( … ))` that adds, subtracts and multiplies whole numbers. Any other text stays as it is.
+///
+/// `variable` gives the value of a name, which needs no `$` there.
+pub(crate) fn expand_arithmetic(text: &str, variable: impl Fn(&str) -> String) -> String {
+    let evaluate = || {
+        let (before, rest) = text.split_once("$((")?;
+        let (expression, after) = rest.split_once("))")?;
+        Some(format!("{before}{}{after}", evaluate_sum(expression, &variable)?))
+    };
+    evaluate().unwrap_or_else(|| text.to_owned())
+}
+
+fn evaluate_sum(expression: &str, variable: &impl Fn(&str) -> String) -> Option<i64> {
+    let mut sum = 0_i64;
+    for term in expression.replace('-', "+-").split('+') {
+        let (sign, factors) = term.strip_prefix('-').map_or((1_i64, term), |factors| (-1, factors));
+        let mut product = sign;
+        for factor in factors.split('*').map(str::trim) {
+            let value = factor.parse().or_else(|_| variable(factor).parse());
+            product = product.checked_mul(value.ok()?)?;
+        }
+        sum = sum.checked_add(product)?;
+    }
+    Some(sum)
+}

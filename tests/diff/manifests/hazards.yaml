@@ -400,6 +400,26 @@ backups:
   - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 => cd /out; ls | head -n -3"], risk: data-loss}
   - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 => ls -t /tmp/*.log | tail -n +2"], risk: reload}
   - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 | xargs rm -f => find /out -mtime +1 -delete"], risk: data-loss}
+  - {with: dump, given: *newest, edit: ["+8 => +$KEEP"], risk: data-loss, says: cannot tell which dumps}
+  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 | xargs rm -f => find /out -mtime -30 -delete"], risk: data-loss, says: cannot tell which dumps}
+  - {with: dump, given: *newest, edit: ["xargs rm -f => xargs rm -f; find /out -mtime -1 | grep sql"], risk: reload}
+  - with: dump
+    given: &computed
+      - "pg_dump, -f, /out/all.sql] => sh, -c, 'N=14; pg_dump -f /out/a.sql; ls -t /out | tail -n +$((N+1)) | xargs rm -f'], volumeMounts: [{name: out, mountPath: /out}]"
+      - "containers: => volumes: [{name: out, persistentVolumeClaim: {claimName: dumps}}]\n          containers:"
+    edit: ["N=14 => N=2"]
+    risk: data-loss
+    says: retention is shorter
+  - {with: dump, given: *computed, edit: ["N=14 => N=30"], risk: reload}
+  - {with: dump, given: *computed, edit: ["N+1 =>  2 * $N - 13 "], risk: reload}
+  - {with: dump, given: *computed, edit: ["N+1 =>  2 * $N - 14 "], risk: data-loss, says: retention is shorter}
+  - {with: dump, given: *computed, edit: ["N+1 => N/2"], risk: data-loss, says: cannot tell which dumps}
+  - with: dump
+    given:
+      - "pg_dump, -f, /out/all.sql] => sh, -c, 'pg_dump -f /out/a.sql; find /out -mtime +$DAYS -delete'], volumeMounts: [{name: out, mountPath: /out}]"
+      - "containers: => volumes: [{name: out, persistentVolumeClaim: {claimName: dumps}}]\n          containers:"
+    edit: ["pg_dump -f => pg_dump -Fc -f"]
+    risk: reload
   - {with: web, given: &days ["DB_HOST, value: orders-rw => BACKUP_KEEP_DAYS, value: '30'"], edit: ["30 => 7"], risk: data-loss}
   - {with: web, given: *days, edit: ["30 => 4w"], risk: data-loss, says: cannot compare the two retentions}
   - {with: web, given: *days, edit: ["30 => 100"], risk: rolling-restart}
