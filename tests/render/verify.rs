@@ -35,6 +35,28 @@ fn a_part_of_the_output_is_accepted_by_itself() {
     }
 }
 
+#[test]
+fn a_region_by_itself_has_the_files_that_it_has_in_the_whole_output() {
+    let engine = Engine::embedded().unwrap();
+    let several = shipped()
+        .into_iter()
+        .filter(|(_, blueprint)| blueprint.regions.len() > 1);
+    for (name, blueprint) in sample(Vec::from_iter(several), 4) {
+        let whole = render_once(&blueprint);
+        for region in &blueprint.regions {
+            let selection = Selection {
+                regions: vec![region.name.clone()],
+                ..Selection::default()
+            };
+            let part = render(&blueprint, &engine, &selection).unwrap();
+            let own = whole.values().filter(|file| file.region.as_ref() == Some(&region.name));
+            let expected = BTreeMap::from_iter(own.map(|file| (&file.path, &file.text)));
+            let actual = BTreeMap::from_iter(part.values().map(|file| (&file.path, &file.text)));
+            assert!(actual == expected, "{name}: {}", region.name);
+        }
+    }
+}
+
 /// Two trees, without their lines.
 fn is_equivalent(a: &Node<'_>, b: &Node<'_>) -> bool {
     match (&a.value, &b.value) {

@@ -110,6 +110,11 @@ fn render_region(plan: &Plan<'_>, context: &AlertContext<'_>, jobs: &mut Jobs<'_
     let blueprint = context.blueprint;
     let monitoring = context.monitoring;
     let region = context.region;
+    // Only the region's own files and the global ones depend on its alerts, which are costly to derive.
+    if jobs.excludes_region(region) {
+        return Vec::new();
+    }
+
     let common = RuleScope {
         blueprint,
         monitoring,

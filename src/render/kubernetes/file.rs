@@ -14,16 +14,16 @@ pub(super) fn push_manifest(
     context: &impl Serialize,
     origins: Vec<Path>,
 ) {
+    jobs.push(manifest_file(region, file, origins), context);
+}
+
+pub(super) fn manifest_file<'a>(region: &'a Region, file: (String, &'static str), origins: Vec<Path>) -> File<'a> {
     let (name, template) = file;
-    let path = format!("{}/kubernetes/{name}.yaml", region.name);
-    jobs.push(
-        File {
-            path,
-            kind: ArtifactKind::Kubernetes,
-            region: Some(region),
-            template,
-            origins,
-        },
-        context,
-    );
+    File {
+        path: format!("{}/kubernetes/{name}.yaml", region.name),
+        kind: ArtifactKind::Kubernetes,
+        region: Some(region),
+        template,
+        origins,
+    }
 }

@@ -8,7 +8,7 @@ use super::block_pod::PodMerge;
 use super::common::{self, ObjectIdentity, ObjectLabels};
 use super::composed::ComposedSecret;
 use super::connections::{self, ConnectionSettings};
-use super::file::push_manifest;
+use super::file::manifest_file;
 use super::job::{self, JobContext};
 use super::mesh::{self, MeshObjects};
 use super::mounts;
@@ -105,8 +105,8 @@ pub(super) fn render_files(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, 
             Some(_) => "kubernetes/adopted.yaml.tera",
             None => "kubernetes/service.yaml.tera",
         };
-        let file = (service.name.clone(), template);
-        push_manifest(jobs, region, file, &build_context(blueprint, region, client), origins);
+        let file = manifest_file(region, (service.name.clone(), template), origins);
+        jobs.push_derived(file, || build_context(blueprint, region, client));
         if let Some(merge) = PodMerge::new(blueprint, region, service) {
             jobs.edit_last(|text| merge_service_file(merge, text));
         }
