@@ -33,6 +33,8 @@ pub(super) struct ImportedStore {
     pub storage_classes: Vec<Option<String>>,
     /// Whether another cluster writes to one of its archives.
     pub shares_archive: bool,
+    /// The major version of PostgreSQL that its custom resource asks for.
+    pub postgres_major: Option<u32>,
     pub notes: Vec<String>,
 }
 

@@ -21,7 +21,9 @@ use crate::blueprint::volume_claims::VolumeScope;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::places::{cluster_zones, count_hosts_by_zone, describe_claim, is_place_name, is_ready, pod_place};
+use crate::knowledge::image::ImageName;
 use crate::kubernetes::cloudnative_instances::listed_hosts;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::Kind;
 use crate::scan::objects::{node_at, text_at};
 use crate::scan::stores::model::{DataStore, MemberSpread, StoreDuty, StorePodRole, StoreRunner, StoreVolume};
@@ -94,6 +96,7 @@ pub(super) fn import_operated(
                 .archives
                 .iter()
                 .any(|site| faults.other_writer(store, site).is_some()),
+            postgres_major: read_postgres_major(object),
             storage_classes: vec![storage_class(store, object).map(str::to_owned)],
             pod_labels: member_labels(store),
             pending_members: pending,
@@ -102,6 +105,16 @@ pub(super) fn import_operated(
         };
         own.finish(draft, entry);
     }
+}
+
+fn read_postgres_major(object: &Value) -> Option<u32> {
+    const PATHS: [&str; 3] = [
+        "spec.postgresVersion",
+        "spec.postgresql.version",
+        "spec.imageCatalogRef.major",
+    ];
+    let stated = PATHS.iter().find_map(|path| object.at(path).literal().parse().ok());
+    stated.or_else(|| ImageName::parse(object.text("spec.imageName")).postgres_major())
 }
 
 /// Zalando's operator sets no owner on its StatefulSet and its CronJob.

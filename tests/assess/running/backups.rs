@@ -134,6 +134,26 @@ fn pg_dump_cannot_save_a_newer_server() {
 }
 
 #[test]
+fn pg_dump_cannot_save_the_newer_server_of_an_operator() {
+    let cluster = |image: &str| format!("postgresql.cnpg.io/v1\nkind: Cluster\nspec: {{instances: 1, {image}}}");
+    let zalando = "acid.zalan.do/v1\nkind: postgresql\nspec: {numberOfInstances: 1, postgresql: {version: '16'}}";
+    for (object, host, is_refused) in [
+        (cluster("imageName: 'postgresql:16.4'"), "main-rw", true),
+        (cluster("imageName: 'postgresql:15.8'"), "main-rw", false),
+        (cluster("imageCatalogRef: {name: all, major: 17}"), "main-rw", true),
+        (cluster("storage: {size: 1Gi}"), "main-rw", false),
+        (zalando.to_owned(), "main", true),
+    ] {
+        let object = format!("---\napiVersion: {object}\nmetadata: {{name: main, namespace: shop}}\n");
+        let job = cron_job("dump", &format!("pg_dumpall -h {host} >/out/all.sql"), "");
+        let blueprint = import_with_stores(&[object.clone(), job.replace("postgres:18", "postgres:15")]);
+        let backup = &blueprint["stores"]["main"]["backups"]["dump"];
+        assert!(backup.is_object(), "{object}");
+        assert_eq!(backup["unusable"].is_string(), is_refused, "{object}");
+    }
+}
+
+#[test]
 fn an_upload_saves_a_claim_and_a_download_does_not() {
     let claim = |script| import_with_stores(&[cron_job("copy", script, "")])["claims"]["dumps"]["backup"].take();
     assert_fields(&claim("rclone copy /out remote:files"), "maxAge: 6h");

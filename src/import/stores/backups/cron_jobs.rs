@@ -388,8 +388,10 @@ impl BackupCronJob<'_> {
         if !lists_word("pg_dump pg_dumpall", step.words.first()?) || self.job.steps.iter().any(installs) {
             return None;
         }
-        let server = self.find_server(target.spec.services.first()?.as_str())?;
-        let needed = postgres_image_major(server.main.image())?;
+        let needed = match target.spec.services.first() {
+            Some(service) => postgres_image_major(self.find_server(service.as_str())?.main.image())?,
+            None => target.postgres_major?,
+        };
         (postgres_image_major(step.view.image())? < needed).then_some(needed)
     }
 
