@@ -13,6 +13,7 @@ use tera::{Context, EscapeFn, Kwargs, State, Tera, Value};
 
 use super::omission::OmittedParts;
 use super::quote;
+use super::selection::FileScope;
 use crate::blueprint::units::humanize_duration;
 use crate::diagnostics::nearest;
 use crate::document::text::with_line_feeds;
@@ -89,6 +90,8 @@ pub struct Engine {
     on_demand: BTreeMap<&'static str, OnceLock<Result<Tera, String>>>,
     /// The parts that no page may refer to. They belong to the selection, but that released type cannot get a field.
     pub(crate) omitted: OmittedParts,
+    /// The kinds of file to render. They also belong to the selection.
+    pub(crate) scope: FileScope,
 }
 
 impl Engine {
@@ -143,6 +146,7 @@ impl Engine {
                 engines,
                 on_demand,
                 omitted: OmittedParts::default(),
+                scope: FileScope::All,
             })
         } else {
             Err(errors)

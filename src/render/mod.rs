@@ -50,6 +50,7 @@ pub use crate::plan::problems;
 pub use artifact::{Artifact, ArtifactKind, ArtifactSet, Family, Install, Object};
 pub use engine::{Engine, TemplateError};
 pub use jobs::{File, Job, Jobs, Renderer};
+pub(crate) use selection::FileScope;
 pub use selection::Selection;
 
 use crate::blueprint::Blueprint;

@@ -5,6 +5,20 @@ use super::artifact::{ArtifactKind, Family};
 /// The families that have Kubernetes objects to apply.
 const OBJECT_FAMILIES: [Family; 4] = [Family::Kubernetes, Family::Patroni, Family::Redis, Family::Alerts];
 
+/// A filter on the kinds of file.
+#[derive(Clone, Copy)]
+pub(crate) enum FileScope {
+    All,
+    /// The Kubernetes objects, and the kustomizations that must list them.
+    Objects,
+}
+
+impl FileScope {
+    pub(super) const fn covers(self, kind: ArtifactKind) -> bool {
+        matches!(self, Self::All) || matches!(kind, ArtifactKind::Kubernetes | ArtifactKind::Kustomization)
+    }
+}
+
 /// A filter on families and regions.
 #[derive(Debug, Clone, Default)]
 pub struct Selection {

@@ -152,6 +152,28 @@ fn results_go_to_stdout_and_findings_to_stderr() {
 }
 
 #[test]
+fn a_stream_has_all_objects_and_verifies_them() {
+    let shell = Shell::new();
+    shell.run("render good.yaml -o out").exits(0);
+    let stream = shell.run("render good.yaml --stdout").exits(0).out;
+    let count_objects = |text: &str| text.lines().filter(|line| line.starts_with("apiVersion: ")).count();
+    let manifests = shell.files("out").into_iter();
+    let manifests = manifests.filter(|path| path.contains("/kubernetes/") && !path.ends_with("kustomization.yaml"));
+    let written: usize = manifests.map(|path| count_objects(&shell.read(&path))).sum();
+    assert!(written > 0);
+    assert_eq!(count_objects(&stream), written);
+
+    let misspelled = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: a}\ndate: {}\n";
+    shell.write("mine/kubernetes/namespace.yaml.tera", misspelled);
+    let refused = shell.run("render good.yaml --stdout --templates mine");
+    assert!(
+        refused.out.is_empty() && refused.err.contains("date"),
+        "{}",
+        refused.err
+    );
+}
+
+#[test]
 fn quiet_leaves_what_a_command_fails_because_of() {
     let shell = Shell::new();
     for command in [

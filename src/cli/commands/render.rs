@@ -17,7 +17,7 @@ use crate::diff::moves::RedisMoves;
 use crate::document::NodeKind;
 use crate::env::Os;
 use crate::render::omission::OptionalPart;
-use crate::render::{ArtifactKind, ArtifactSet, Selection};
+use crate::render::{ArtifactKind, ArtifactSet, FileScope, Selection};
 use crate::report::{self, Format, Section};
 use crate::state::merge;
 use crate::write::{self, Before, EpochWriteError, FormerOutput, LowerEpoch, Request};
@@ -117,11 +117,16 @@ fn render_tree(
         }
         format => output.print_findings(std::slice::from_ref(&section), format),
     }
+    let scope = if args.stdout {
+        FileScope::Objects
+    } else {
+        FileScope::All
+    };
     let VerifiedRender {
         mut set,
         objects,
         selection,
-    } = rendering::render_verified(&args.rendering, blueprint)?;
+    } = rendering::render_scope(&args.rendering, blueprint, scope)?;
     if args.stdout {
         if args.format == FindingsFormat::Json {
             output.print_stderr(&report::render(&[section], Format::Json, output.report_style()));

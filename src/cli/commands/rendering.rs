@@ -12,7 +12,7 @@ use crate::cli::output::Console;
 use crate::cli::{Failure, inputs};
 use crate::loading;
 use crate::render::omission::OmittedParts;
-use crate::render::{ArtifactSet, Object, Selection, render};
+use crate::render::{ArtifactSet, FileScope, Object, Selection, render};
 use crate::report::Section;
 use crate::verify::verify;
 
@@ -47,6 +47,15 @@ pub(super) fn omitted_parts(args: &Rendering, blueprint: &Blueprint) -> OmittedP
 
 /// Renders the selection, and fails if verification finds a problem.
 pub(super) fn render_verified(args: &Rendering, blueprint: &Blueprint) -> Result<VerifiedRender, Failure> {
+    render_scope(args, blueprint, FileScope::All)
+}
+
+/// Like [`render_verified`], for some kinds of file.
+pub(super) fn render_scope(
+    args: &Rendering,
+    blueprint: &Blueprint,
+    scope: FileScope,
+) -> Result<VerifiedRender, Failure> {
     let is_stopped = |name: &String| blueprint.stopped.iter().any(|region| region.name == *name);
     args.region
         .iter()
@@ -54,6 +63,7 @@ pub(super) fn render_verified(args: &Rendering, blueprint: &Blueprint) -> Result
         .try_for_each(|region| check_region(blueprint, region))?;
     let mut engine = templates::load_engine(args.templates.as_deref())?;
     engine.omitted = omitted_parts(args, blueprint);
+    engine.scope = scope;
     let selection = Selection {
         only: args.only.clone(),
         skip: args.skip.iter().filter_map(|value| value.family()).collect(),
