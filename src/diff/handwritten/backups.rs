@@ -13,6 +13,7 @@ use crate::diff::kubernetes::read_timing;
 use crate::diff::{Risk, RiskRating};
 use crate::knowledge::backup_timing::BackupTiming;
 use crate::knowledge::catalog::rows::BackupRow;
+use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::image::image_program;
 use crate::knowledge::keys::has_word;
 use crate::knowledge::units::Duration;
@@ -22,6 +23,7 @@ use crate::kubernetes::fields::RowFields;
 use crate::kubernetes::retention::read_retention;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::backups::cleanup::CleanupLimit;
+use crate::scan::backups::databases::DumpedDatabase;
 use crate::scan::backups::{BackupJob, DumpDestination};
 use crate::scan::containers::ContainerView;
 
@@ -30,8 +32,8 @@ const UPKEEP_WORDS: &str = "alert check cleaner cleanup exporter maintenance mon
 
 const SCHEDULE_WORDS: &str = "cron expression frequency schedule";
 
-/// An active schedule or destination of backups.
-#[derive(Default)]
+/// An active schedule or destination of backups. A job that runs dumps has one for each dumped database.
+#[derive(Clone, Default)]
 pub(super) struct ComparedBackup {
     /// The PVCs, datastores or namespaces that it saves. Empty for all that it can reach.
     targets: BTreeSet<String>,
@@ -45,14 +47,29 @@ pub(super) struct ComparedBackup {
     unread_cleanups: BTreeSet<String>,
     destination: BTreeSet<String>,
     has_log: bool,
-    /// `None` unless it is a single dump whose script shows where it goes.
+    /// `None` unless it is a dump.
+    content: Option<DumpContent>,
+    /// `None` unless it is a dump whose script shows where it goes.
     reach: Option<DumpReach>,
     /// The PVC that keeps that dump, if it is not uploaded.
     claim: Option<String>,
 }
 
+#[derive(Clone)]
+struct DumpContent {
+    family: EngineFamily,
+    database: DumpedDatabase,
+    is_partial: bool,
+}
+
+impl DumpContent {
+    fn leaves_out(&self, other: &Self) -> bool {
+        self.family != other.family || self.is_partial && !other.is_partial || self.database.leaves_out(&other.database)
+    }
+}
+
 /// The safest place that a dump gets to.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum DumpReach {
     Pod,
     Volume,
@@ -130,6 +147,7 @@ impl ComparedBackup {
             written_retention: texts_of(fields.all(&row.retention)),
             unread_cleanups: BTreeSet::new(),
             destination,
+            content: None,
             reach: None,
             claim: None,
             has_log: row.log.as_ref().is_some_and(|log| fields.is_on(&log.enabled)),
@@ -148,11 +166,11 @@ impl ComparedBackup {
         let Some(schedule) = find_schedule(object).filter(|_| is_active) else {
             return Vec::new();
         };
-        Vec::from_iter(Self::on_schedule(object, schedule).and_then(|backup| backup.with_job(object, side)))
+        Self::on_schedule(object, schedule).map_or_else(Vec::new, |backup| backup.with_job(object, side))
     }
 
-    /// `None` unless the scheduled object runs a dump, or has the kind, the name or the image of a backup.
-    fn with_job(mut self, object: &Value, side: &IndexedSide<'_>) -> Option<Self> {
+    /// Empty unless the scheduled object runs a dump, or has the kind, the name or the image of a backup.
+    fn with_job(self, object: &Value, side: &IndexedSide<'_>) -> Vec<Self> {
         let mut clues = BackupClues::default();
         clues.add_text(object.text("kind"));
         clues.add_text(object.text("metadata.name"));
@@ -160,22 +178,38 @@ impl ComparedBackup {
         if let Some(pod) = read_pod(object) {
             let containers = ContainerView::read_pod(&pod, &|kind, name| side.find_core(kind, pod.namespace, name));
             let job = BackupJob::read(pod, &containers);
-            let dumps = Vec::from_iter((0..job.steps.len()).filter(|at| job.steps[*at].dump.is_some()));
-            // Several dumps cannot be paired with those of the other revision.
-            if let [only] = dumps[..] {
-                self.add_dump(&job, only);
-            }
+            let dumps = Vec::from_iter((0..job.steps.len()).flat_map(|step| self.read_dumps(&job, step)));
             if !dumps.is_empty() {
-                return Some(self);
+                return dumps;
             }
             for container in &containers {
                 clues.add_text(image_program(container.image()));
             }
         }
-        (clues.names_backup() && !clues.has_any(UPKEEP_WORDS)).then_some(self)
+        Vec::from_iter((clues.names_backup() && !clues.has_any(UPKEEP_WORDS)).then_some(self))
     }
 
-    fn add_dump(&mut self, job: &BackupJob<'_, Value>, dump: usize) {
+    /// One backup on this schedule for each database that a step dumps.
+    fn read_dumps(&self, job: &BackupJob<'_, Value>, step: usize) -> Vec<Self> {
+        let Some(dump) = &job.steps[step].dump else {
+            return Vec::new();
+        };
+        let mut backup = self.clone();
+        backup.add_destination(job, step);
+
+        let mut backups = Vec::new();
+        for database in &dump.databases {
+            backup.content = Some(DumpContent {
+                family: dump.family,
+                database: database.clone(),
+                is_partial: dump.is_partial,
+            });
+            backups.push(backup.clone());
+        }
+        backups
+    }
+
+    fn add_destination(&mut self, job: &BackupJob<'_, Value>, dump: usize) {
         self.reach = match job.destination(dump) {
             DumpDestination::Pod(_) => Some(DumpReach::Pod),
             DumpDestination::Volume(volume) => {
@@ -219,8 +253,10 @@ impl ComparedBackup {
             && (self.retention.is_none() || new.retention < self.retention);
         // A dump that leaves its PVC for an upload only gets safer.
         let has_other_claim = self.claim.is_some() && new.claim.is_some() && self.claim != new.claim;
+        let contents = self.content.as_ref().zip(new.content.as_ref());
+        let dumps_less = contents.is_some_and(|(old, new)| new.leaves_out(old));
 
-        if !has_targets || !new.limits.is_subset(&self.limits) {
+        if !has_targets || dumps_less || !new.limits.is_subset(&self.limits) {
             Some(BackupLoss::Narrowed)
         } else if new.reach.is_some() && new.reach < self.reach {
             Some(BackupLoss::Nearer)
@@ -282,8 +318,8 @@ impl BackupLoss {
     fn fields(&self, row: Option<&'static BackupRow>) -> Vec<&'static str> {
         let Some(row) = row else {
             return match self {
-                Self::Nearer | Self::ShorterRetention | Self::UnreadRetention => vec!["command", "args", "volumes"],
-                _ => vec!["suspend", "paused", "enabled", "schedule", "schedules"],
+                Self::Rarer(..) | Self::Stopped => vec!["suspend", "paused", "enabled", "schedule", "schedules"],
+                _ => vec!["command", "args", "env", "volumes"],
             };
         };
         match self {

@@ -1,6 +1,7 @@
 //! Follows each dump of a job to the place that keeps it.
 
 pub(crate) mod cleanup;
+pub(crate) mod databases;
 pub(crate) mod steps;
 
 use steps::{JobStep, absolute_path, read_steps};

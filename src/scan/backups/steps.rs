@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::cleanup::{CleanupLimit, read_cleanup};
+use super::databases::{DumpedDatabase, read_databases};
 use crate::knowledge::engines::{EngineFamily, lists_word};
 use crate::knowledge::image::image_program;
 use crate::knowledge::units::Duration;
@@ -31,7 +32,7 @@ pub(crate) struct StepDump {
     pub is_schema_only: bool,
     /// Whether it leaves out some databases, schemas, tables or rows, which may or may not matter.
     pub is_filtered: bool,
-    pub has_all_databases: bool,
+    pub databases: Vec<DumpedDatabase>,
     /// Whether the job succeeds although the dump fails.
     pub hides_failure: bool,
     /// The path as the script has it.
@@ -98,12 +99,12 @@ fn read_dump<T: ObjectTree>(
     });
     let host = dump.option_value("-h", "--host").map(expand).or(in_address);
     let host = host.or_else(|| Some(expand(variable)).filter(|value| value != variable));
-    let (narrowing, has_all_databases) = match dump.tool {
-        "pg_dump" => ("-t --table", false),
-        "pg_dumpall" => ("-g --globals-only -r --roles-only -t --tablespaces-only", true),
-        "mongodump" => ("-c --collection", !has("-d --db")),
-        "mysqldump" | "mariadb-dump" => ("--tables", has("-A --all-databases")),
-        _ => ("", true),
+    let narrowing = match dump.tool {
+        "pg_dump" => "-t --table",
+        "pg_dumpall" => "-g --globals-only -r --roles-only -t --tablespaces-only",
+        "mongodump" => "-c --collection",
+        "mysqldump" | "mariadb-dump" => "--tables",
+        _ => "",
     };
     let filters = match family {
         EngineFamily::Postgres if dump.tool != "pg_basebackup" => "-n -N -t -T --schema --table --exclude- --filter",
@@ -120,7 +121,7 @@ fn read_dump<T: ObjectTree>(
         is_partial: dump.is_schema_only() || has(narrowing) || lacks_rows,
         is_schema_only: dump.is_schema_only(),
         is_filtered: has_filter(&words, filters),
-        has_all_databases,
+        databases: read_databases(dump, |text| variables.expand_certain(text)),
         hides_failure: dump.hides_failure(runs),
         written_path: dump.output_path().map(str::to_owned),
         certain_path: variables.expand_certain(dump.output_path().unwrap_or_default()),

@@ -420,6 +420,33 @@ backups:
       - "containers: => volumes: [{name: out, persistentVolumeClaim: {claimName: dumps}}]\n          containers:"
     edit: ["pg_dump -f => pg_dump -Fc -f"]
     risk: reload
+  - {with: dump, given: &one ["/out/all.sql => /out/all.sql, -U, app, -vF, c, shop"], edit: ["c, shop => c, postgres"], risk: data-loss, says: no longer covers, at: command}
+  - {with: dump, given: *one, edit: ["-U, app, -vF, c, shop => --username, backup, -Fd, --dbname=shop"], risk: reload}
+  - {with: dump, given: *one, edit: ["c, shop => c, 'postgresql://app:a/b@db:5432/shop?sslmode=require'"], risk: reload}
+  - {with: dump, given: *one, edit: ["c, shop => c, 'postgresql://app@db/postgres'"], risk: data-loss}
+  - {with: dump, given: *one, edit: ["c, shop => c, -d, 'host=db dbname=shop'"], risk: reload}
+  - {with: dump, given: *one, edit: ["c, shop] => c], env: [{name: PGDATABASE, value: shop}]"], risk: reload}
+  - {with: dump, given: *one, edit: ["c, shop] => c], env: [{name: PGDATABASE, value: postgres}]"], risk: data-loss}
+  - {with: dump, given: *one, edit: ["c, shop] => c], envFrom: [{secretRef: {name: db}}]"], risk: reload}
+  - {with: dump, given: *one, edit: ["c, shop => c, --schema-only, shop"], risk: data-loss}
+  - {with: dump, given: *one, edit: ["pg_dump, => pg_dumpall,", ", -vF, c, shop => "], risk: reload}
+  - {with: dump, given: ["pg_dump, => pg_dumpall,"], edit: ["pg_dumpall, => pg_dump, -d, shop,"], risk: data-loss}
+  - with: dump
+    given: &two ["pg_dump, -f, /out/all.sql => sh, -c, 'pg_dump shop | aws s3 cp - s3://b/1; pg_dump crm | aws s3 cp - s3://b/2'"]
+    edit: ["; pg_dump crm | aws s3 cp - s3://b/2 => "]
+    risk: data-loss
+  - {with: dump, given: *two, edit: ["| aws s3 cp - s3://b/1 => > /1.sql", "| aws s3 cp - s3://b/2 => > /2.sql"], risk: data-loss, says: no longer uploaded}
+  - {with: dump, given: *two, edit: ["pg_dump shop => pg_dump -Fc crm", "; pg_dump crm => ; pg_dump -Fc shop"], risk: reload}
+  - {with: dump, given: *two, edit: ["'pg_dump shop => 'for db in shop crm; do pg_dump $db", "pg_dump crm | aws s3 cp - s3://b/2 => done"], risk: reload}
+  - with: dump
+    given: &listed ["pg_dump, -f, /out/all.sql => sh, -c, 'mysqldump -u root -pSecret --databases shop crm > /out/a.sql'"]
+    edit: ["shop crm => shop"]
+    risk: data-loss
+  - {with: dump, given: *listed, edit: ["--databases shop => shop"], risk: data-loss}
+  - {with: dump, given: *listed, edit: ["--databases shop crm => --single-transaction -A"], risk: reload}
+  - {with: dump, given: *listed, edit: ["-u root -pSecret --databases shop crm => --user backup -B -pSecret crm shop"], risk: reload}
+  - {with: dump, given: *listed, edit: ["--databases shop crm => $OPTIONS shop"], risk: reload}
+  - {with: dump, given: ["pg_dump, -f => mongodump, --db=shop, -o"], edit: ["--db=shop => --db=admin"], risk: data-loss}
   - {with: web, given: &days ["DB_HOST, value: orders-rw => BACKUP_KEEP_DAYS, value: '30'"], edit: ["30 => 7"], risk: data-loss}
   - {with: web, given: *days, edit: ["30 => 4w"], risk: data-loss, says: cannot compare the two retentions}
   - {with: web, given: *days, edit: ["30 => 100"], risk: rolling-restart}

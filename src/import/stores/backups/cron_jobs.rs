@@ -24,6 +24,7 @@ use crate::knowledge::keys::has_word;
 use crate::kubernetes::backup_clues::BackupClues;
 use crate::kubernetes::service_hosts::service_behind;
 use crate::kubernetes::tree::ObjectTree;
+use crate::scan::backups::databases::DumpedDatabase;
 use crate::scan::backups::steps::{JobStep, StepDump};
 use crate::scan::backups::{BackupJob, DumpDestination};
 use crate::scan::chain::jobs::DUMP_WORDS;
@@ -322,7 +323,7 @@ impl BackupCronJob<'_> {
             return Err("its dump has a filter, which may leave data out");
         } else if target.spec.shard_count() > 1 {
             return Err("a dump contains only one of several shards");
-        } else if !dump.has_all_databases {
+        } else if !dump.databases.contains(&DumpedDatabase::All) {
             if target
                 .spec
                 .services
