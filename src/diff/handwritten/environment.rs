@@ -9,6 +9,7 @@ use super::backups::{AddedBackups, ComparedBackup};
 use super::fields::ObjectHazard;
 use super::index::{IndexedSide, core_id};
 use super::needs::RemainingNeeds;
+use super::pods::{read_pod, uses_config_map};
 use super::roles::DataRole;
 use super::sides::ManifestEnvironment;
 use crate::kubernetes::tree::ObjectTree;
@@ -47,6 +48,24 @@ impl<'a> IndexedEnvironment<'a> {
         let before = ComparedBackup::read_all(old, &self.old);
         let after = ComparedBackup::read_all(new, &self.new);
         self.added_backups.find_loss(old, &before, &after)
+    }
+
+    /// Compares the backups of the CronJobs that take their script or their variables from an edited ConfigMap.
+    pub(super) fn find_script_hazards(&self, object: &Value) -> Vec<ObjectHazard> {
+        if object["kind"] != "ConfigMap" {
+            return Vec::new();
+        }
+        let name = object.text("metadata.name");
+        let mut hazards = Vec::new();
+        for &job in self.old.of_kind("CronJob", object.text("metadata.namespace")) {
+            let is_user = read_pod(job).is_some_and(|pod| uses_config_map(&pod, name));
+            // A CronJob that is itself edited or removed already has the hazard.
+            if is_user && self.new.counterpart(job).is_some_and(|new| *new.value == *job) {
+                let hazard = self.find_backup_hazard(job, job);
+                hazards.extend(hazard.map(|hazard| ObjectHazard::new(&["data"], hazard.rating)));
+            }
+        }
+        hazards
     }
 
     /// Names an object with data that depends on this Namespace, deployer or CustomResourceDefinition before the

@@ -50,7 +50,7 @@ impl DumpedDatabase {
         }
     }
 
-    /// Reads a name, a connection URI or a connection string of PostgreSQL.
+    /// Reads a name, a connection URI, or a connection string of PostgreSQL.
     fn from_connection(text: &str) -> Self {
         let mut settings = text.split([' ', '?', '&']);
         if let Some(name) = settings.find_map(|setting| setting.strip_prefix("dbname=")) {
@@ -70,9 +70,13 @@ impl ValueOptions {
         if option.starts_with("--") {
             return lists_word(self.long, option);
         }
-        // Short options can be combined, and the rest of the word is the value of the first one that takes any.
-        let is_password = option.starts_with("-p") && !self.short.contains('p');
-        !is_password && option.find(|letter| self.short.contains(letter)) == Some(option.len() - 1)
+        // In mysqldump's `-pSECRET`, the letters after `p` are a password.
+        if option.starts_with("-p") && !self.short.contains('p') {
+            return false;
+        }
+        // In `-vF c` the value is the next word, but in `-vFc` it is the rest of this one.
+        let first_with_value = option.find(|letter| self.short.contains(letter));
+        first_with_value == Some(option.len() - 1)
     }
 
     /// The arguments that are neither an option nor the value of one.
@@ -103,10 +107,19 @@ pub(super) fn read_databases(dump: &DumpCommand<'_>, expand: impl Fn(&str) -> St
             (None, _) => DumpedDatabase::Unknown,
         },
         "mysqldump" | "mariadb-dump" => return read_mysql_databases(&arguments),
-        "mongodump" => option("-d", "--db").map_or(DumpedDatabase::All, |name| DumpedDatabase::from_name(&name)),
+        "mongodump" => match option("-d", "--db") {
+            Some(name) => DumpedDatabase::from_name(&name),
+            None => read_mongo_uri(&arguments).unwrap_or(DumpedDatabase::All),
+        },
         _ => DumpedDatabase::All,
     };
     vec![database]
+}
+
+/// The database in the path of a URI. Without one, `mongodump` saves all databases.
+fn read_mongo_uri(arguments: &[String]) -> Option<DumpedDatabase> {
+    let uri = arguments.iter().find(|word| word.contains("://"))?;
+    Some(DumpedDatabase::from_connection(uri)).filter(|database| *database != DumpedDatabase::Unknown)
 }
 
 fn read_mysql_databases(arguments: &[String]) -> Vec<DumpedDatabase> {
@@ -118,6 +131,7 @@ fn read_mysql_databases(arguments: &[String]) -> Vec<DumpedDatabase> {
 
     let operands = MYSQLDUMP_OPTIONS.find_operands(arguments);
     let mut databases = Vec::from_iter(operands.into_iter().map(DumpedDatabase::from_name));
+    // An unknown operand may be a variable that holds options, so the others may be no databases.
     if databases.is_empty() || databases.contains(&DumpedDatabase::Unknown) {
         return vec![DumpedDatabase::Unknown];
     }

@@ -294,6 +294,10 @@ impl<T: ObjectTree> JobStep<'_, T> {
 
     /// The limits beyond which it deletes files from a volume.
     pub(crate) fn cleanup_limits(&self, volume: &str) -> &[CleanupLimit] {
+        // This is asked of every step for every dump, and nearly no step has a limit.
+        if self.limits.is_empty() {
+            return &[];
+        }
         let mut paths = Vec::from_iter(self.paths());
         if paths.is_empty() {
             paths.push(self.directory.clone());

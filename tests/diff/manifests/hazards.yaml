@@ -110,6 +110,15 @@ objects:
           template:
             spec:
               containers: [{name: main, image: "postgres:16.8", command: [pg_dump, -f, /out/all.sql]}]
+  app/script: |
+    apiVersion: v1
+    kind: ConfigMap
+    metadata: {name: script, namespace: shop}
+    data:
+      PGDATABASE: billing
+      run.sh: |
+        pg_dump crm | aws s3 cp - s3://b/1
+        pg_dump | aws s3 cp - s3://b/2
   app/velero: |
     apiVersion: velero.io/v1
     kind: Schedule
@@ -447,6 +456,25 @@ backups:
   - {with: dump, given: *listed, edit: ["-u root -pSecret --databases shop crm => --user backup -B -pSecret crm shop"], risk: reload}
   - {with: dump, given: *listed, edit: ["--databases shop crm => $OPTIONS shop"], risk: reload}
   - {with: dump, given: ["pg_dump, -f => mongodump, --db=shop, -o"], edit: ["--db=shop => --db=admin"], risk: data-loss}
+  - {with: dump, given: &uri ["pg_dump, -f => mongodump, '--uri=mongodb://db/shop', -o"], edit: ["db/shop => db/admin"], risk: data-loss}
+  - {with: dump, given: *uri, edit: ["'--uri=mongodb://db/shop' => --db=shop"], risk: reload}
+  - {with: dump, given: *uri, edit: ["db/shop => db/?authSource=admin"], risk: reload}
+  - with: dump script
+    given: &mounted
+      - "pg_dump, -f, /out/all.sql] => sh, /s/run.sh], envFrom: [{configMapRef: {name: script}}], volumeMounts: [{name: s, mountPath: /s}]"
+      - "containers: => volumes: [{name: s, configMap: {name: script}}]\n          containers:"
+    edit: ["pg_dump crm | aws s3 cp - s3://b/1 => echo skipped"]
+    risk: data-loss
+    says: no longer covers
+    at: echo skipped
+  - {with: dump script, given: *mounted, edit: ["pg_dump crm => pg_dump -Fc crm"], risk: reload}
+  - {with: dump script, edit: ["pg_dump crm | aws s3 cp - s3://b/1 => echo skipped"], risk: reload}
+  - with: dump script
+    given: ["all.sql] => all.sql], envFrom: [{configMapRef: {name: script}}]"]
+    edit: ["billing => postgres"]
+    risk: data-loss
+    says: no longer covers
+    at: PGDATABASE
   - {with: web, given: &days ["DB_HOST, value: orders-rw => BACKUP_KEEP_DAYS, value: '30'"], edit: ["30 => 7"], risk: data-loss}
   - {with: web, given: *days, edit: ["30 => 4w"], risk: data-loss, says: cannot compare the two retentions}
   - {with: web, given: *days, edit: ["30 => 100"], risk: rolling-restart}
