@@ -8,8 +8,8 @@ use serde_json::Value;
 use super::backups::{AddedBackups, ComparedBackup};
 use super::fields::ObjectHazard;
 use super::index::{IndexedSide, core_id};
+use super::job_configs::{ConfiguredJob, ConfiguredJobs};
 use super::needs::RemainingNeeds;
-use super::pods::{read_pod, uses_config_map};
 use super::roles::DataRole;
 use super::sides::ManifestEnvironment;
 use crate::kubernetes::tree::ObjectTree;
@@ -21,6 +21,7 @@ pub(super) struct IndexedEnvironment<'a> {
     added_backups: AddedBackups<'a>,
     // Most changes never ask for these.
     held_data: OnceCell<BTreeMap<ObjectId, String>>,
+    configured_jobs: OnceCell<ConfiguredJobs<'a>>,
     needs: OnceCell<RemainingNeeds<'a>>,
     pub keeps_alerts: OnceCell<bool>,
 }
@@ -34,6 +35,7 @@ impl<'a> IndexedEnvironment<'a> {
             old,
             new,
             held_data: OnceCell::new(),
+            configured_jobs: OnceCell::new(),
             needs: OnceCell::new(),
             keeps_alerts: OnceCell::new(),
         }
@@ -43,29 +45,33 @@ impl<'a> IndexedEnvironment<'a> {
         self.needs.get_or_init(|| RemainingNeeds::find(&self.old, &self.new))
     }
 
-    /// `new` is null if the object is removed.
+    /// `new` is null if the object is removed. A ConfigMap has the hazard of the first job that it weakens.
     pub(super) fn find_backup_hazard(&self, old: &Value, new: &Value) -> Option<ObjectHazard> {
+        if old["kind"] != "ConfigMap" {
+            return self.compare_backups(old, new);
+        }
+        let find_jobs = || ConfiguredJobs::find(&self.old, &self.new);
+        let mut jobs = self.configured_jobs.get_or_init(find_jobs).of(old).iter();
+        let hazard = jobs.find_map(|job| self.compare_configured_job(job, new))?;
+        Some(ObjectHazard::new(&["data"], hazard.rating))
+    }
+
+    fn compare_configured_job(&self, job: &ConfiguredJob<'_>, new_config_map: &Value) -> Option<ObjectHazard> {
+        if new_config_map.is_null() && job.is_required {
+            // Its pods no longer start, which ends the backups as the removal of the job does.
+            self.compare_backups(job.old, &Value::Null)
+        } else if job.old == job.new {
+            self.compare_backups(job.old, job.new)
+        } else {
+            // An edited job has the hazard itself.
+            None
+        }
+    }
+
+    fn compare_backups(&self, old: &Value, new: &Value) -> Option<ObjectHazard> {
         let before = ComparedBackup::read_all(old, &self.old);
         let after = ComparedBackup::read_all(new, &self.new);
         self.added_backups.find_loss(old, &before, &after)
-    }
-
-    /// Compares the backups of the CronJobs that take their script or their variables from an edited ConfigMap.
-    pub(super) fn find_script_hazards(&self, object: &Value) -> Vec<ObjectHazard> {
-        if object["kind"] != "ConfigMap" {
-            return Vec::new();
-        }
-        let name = object.text("metadata.name");
-        let mut hazards = Vec::new();
-        for &job in self.old.of_kind("CronJob", object.text("metadata.namespace")) {
-            let is_user = read_pod(job).is_some_and(|pod| uses_config_map(&pod, name));
-            // A CronJob that is itself edited or removed already has the hazard.
-            if is_user && self.new.counterpart(job).is_some_and(|new| *new.value == *job) {
-                let hazard = self.find_backup_hazard(job, job);
-                hazards.extend(hazard.map(|hazard| ObjectHazard::new(&["data"], hazard.rating)));
-            }
-        }
-        hazards
     }
 
     /// Names an object with data that depends on this Namespace, deployer or CustomResourceDefinition before the

@@ -16,6 +16,7 @@ mod environment;
 mod fields;
 mod hazards;
 mod index;
+mod job_configs;
 mod kinds;
 pub(crate) mod locate;
 mod lowering;

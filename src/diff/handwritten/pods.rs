@@ -64,22 +64,6 @@ fn mounts_config_map(pod: &WorkloadPod<'_, Value>, name: &str) -> bool {
     references.any(|reference| reference.kind == "ConfigMap" && reference.name == name)
 }
 
-/// Whether a pod takes files or variables from a ConfigMap.
-pub(super) fn uses_config_map(pod: &WorkloadPod<'_, Value>, name: &str) -> bool {
-    let lists = ["initContainers", "containers"].into_iter();
-    let mut references = Vec::new();
-    for container in lists.flat_map(|list| pod.spec[list].items()) {
-        for source in container["envFrom"].items() {
-            references.extend(ConfigReference::find(source, "Ref"));
-        }
-        for variable in container["env"].items() {
-            references.extend(ConfigReference::find(&variable["valueFrom"], "KeyRef"));
-        }
-    }
-    let mut references = references.iter();
-    mounts_config_map(pod, name) || references.any(|reference| reference.kind == "ConfigMap" && reference.name == name)
-}
-
 /// A container that runs a known engine on a volume that outlives the pod.
 pub(super) struct PersistentServer<'a> {
     pub engine: &'static KnownEngine,

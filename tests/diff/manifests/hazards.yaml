@@ -475,6 +475,11 @@ backups:
     risk: data-loss
     says: no longer covers
     at: PGDATABASE
+  - {with: dump script, given: *mounted, remove: script, risk: data-loss, says: no longer taken}
+  - {with: dump script, given: *mounted, edit: ["postgres:16.8 => postgres:16.9"], remove: script, risk: data-loss}
+  - {with: dump script, given: ["all.sql] => all.sql], envFrom: [{configMapRef: {name: script}}]"], remove: script, risk: data-loss}
+  - {with: dump script, given: ["all.sql] => all.sql, crm], envFrom: [{configMapRef: {name: script, optional: true}}]"], remove: script, risk: reload}
+  - {with: dump script, remove: script, risk: reload}
   - {with: web, given: &days ["DB_HOST, value: orders-rw => BACKUP_KEEP_DAYS, value: '30'"], edit: ["30 => 7"], risk: data-loss}
   - {with: web, given: *days, edit: ["30 => 4w"], risk: data-loss, says: cannot compare the two retentions}
   - {with: web, given: *days, edit: ["30 => 100"], risk: rolling-restart}

@@ -23,7 +23,6 @@ pub(super) fn find_hazards(
     hazards.extend(stores::compare_stores(old, &new.value));
     hazards.extend(servers::compare_servers(environment, &old.value, &new.value));
     hazards.extend(environment.find_backup_hazard(&old.value, &new.value));
-    hazards.extend(environment.find_script_hazards(&old.value));
     hazards.extend(guards::find_lost_guard(environment, old, new));
     hazards.extend(guards::find_moved_release(old, new));
     hazards.extend(guards::find_exchanged_source(old, new));
