@@ -79,6 +79,7 @@ enum DumpReach {
 /// The ways in which a backup gets weaker, the mildest first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum BackupLoss {
+    UnreadDump,
     Rarer(Duration, Duration),
     UnreadRetention,
     ShorterRetention,
@@ -255,6 +256,8 @@ impl ComparedBackup {
         let has_other_claim = self.claim.is_some() && new.claim.is_some() && self.claim != new.claim;
         let contents = self.content.as_ref().zip(new.content.as_ref());
         let dumps_less = contents.is_some_and(|(old, new)| new.leaves_out(old));
+        let gaps = self.gap.zip(new.gap);
+        let rarer_gaps = gaps.filter(|&(before, after)| is_much_rarer(before, after));
 
         if !has_targets || dumps_less || !new.limits.is_subset(&self.limits) {
             Some(BackupLoss::Narrowed)
@@ -268,9 +271,13 @@ impl ComparedBackup {
             Some(BackupLoss::ShorterRetention)
         } else if !new.unread_cleanups.is_subset(&self.unread_cleanups) {
             Some(BackupLoss::UnreadRetention)
+        } else if let Some((before, after)) = rarer_gaps {
+            Some(BackupLoss::Rarer(before, after))
+        } else if self.content.is_some() && new.content.is_none() {
+            // Only a name or an image still says that this job takes a backup.
+            Some(BackupLoss::UnreadDump)
         } else {
-            let (before, after) = self.gap.zip(new.gap)?;
-            is_much_rarer(before, after).then_some(BackupLoss::Rarer(before, after))
+            None
         }
     }
 }
@@ -278,6 +285,9 @@ impl ComparedBackup {
 impl BackupLoss {
     fn rating(&self) -> RiskRating {
         let (why, how) = match self {
+            Self::UnreadDump => {
+                return RiskRating::unrated("hagen no longer finds a dump in this job, so it may take no backup");
+            }
             Self::Rarer(before, after) => (
                 &*format!("the time between two backups grows from {before:#} to {after:#}, so a restore loses more"),
                 "keep the schedule, unless your RPO allows the longer time",
@@ -327,6 +337,7 @@ impl BackupLoss {
             Self::ShorterRetention | Self::UnreadRetention => field_names([&row.retention]),
             Self::NoLog => field_names(row.log.iter().map(|log| &log.enabled)),
             Self::Moved | Self::Nearer => field_names([&row.bucket, &row.endpoint]),
+            Self::UnreadDump => Vec::new(),
             Self::Narrowed => field_names(row.doubts.iter().map(|it| &it.when).chain([&row.claim, &row.store])),
             Self::Stopped => field_names([&row.paused, &row.enabled, &row.requires, &row.schedule, &row.each]),
         }

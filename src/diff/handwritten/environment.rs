@@ -45,14 +45,16 @@ impl<'a> IndexedEnvironment<'a> {
         self.needs.get_or_init(|| RemainingNeeds::find(&self.old, &self.new))
     }
 
-    /// `new` is null if the object is removed. A ConfigMap has the hazard of the first job that it weakens.
+    /// `new` is null if the object is removed. A ConfigMap has the hazard of a job that it weakens.
     pub(super) fn find_backup_hazard(&self, old: &Value, new: &Value) -> Option<ObjectHazard> {
         if old["kind"] != "ConfigMap" {
             return self.compare_backups(old, new);
         }
         let find_jobs = || ConfiguredJobs::find(&self.old, &self.new);
-        let mut jobs = self.configured_jobs.get_or_init(find_jobs).of(old).iter();
-        let hazard = jobs.find_map(|job| self.compare_configured_job(job, new))?;
+        let jobs = self.configured_jobs.get_or_init(find_jobs).of(old).iter();
+        let hazards = jobs.filter_map(|job| self.compare_configured_job(job, new));
+        // A rated hazard goes first, because `--accept-unrated` would otherwise pass it too.
+        let hazard = hazards.min_by_key(|hazard| !hazard.rating.is_rated())?;
         Some(ObjectHazard::new(&["data"], hazard.rating))
     }
 

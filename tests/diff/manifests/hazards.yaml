@@ -475,6 +475,8 @@ backups:
     risk: data-loss
     says: no longer covers
     at: PGDATABASE
+  - {with: dump, given: &named ["postgres:16.8 => example.com/db-backup:1.0"], edit: ["pg_dump, -f => echo, -f"], risk: data-loss, says: no longer finds a dump}
+  - {with: dump, given: *named, edit: ["db-backup:1.0 => db-backup:1.1"], risk: reload}
   - {with: dump script, given: *mounted, remove: script, risk: data-loss, says: no longer taken}
   - {with: dump script, given: *mounted, edit: ["postgres:16.8 => postgres:16.9"], remove: script, risk: data-loss}
   - {with: dump script, given: ["all.sql] => all.sql], envFrom: [{configMapRef: {name: script}}]"], remove: script, risk: data-loss}
