@@ -24,7 +24,10 @@ impl<'a> ConfiguredJobs<'a> {
     pub(super) fn find(old: &IndexedSide<'a>, new: &IndexedSide<'a>) -> Self {
         let mut jobs = BTreeMap::<_, Vec<_>>::new();
         for (id, &job) in new.objects.iter().filter(|(id, _)| id.kind == "CronJob") {
-            let (Some(&earlier), Some(pod)) = (old.objects.get(id), read_pod(&job.value)) else {
+            let Some(&earlier) = old.objects.get(id) else {
+                continue;
+            };
+            let Some(pod) = read_pod(&job.value) else {
                 continue;
             };
             for (name, is_required) in read_config_maps(&pod) {
