@@ -1,4 +1,4 @@
-# hagen with its live clients. Build it in the root of a clone: podman build -t registry.example.com/hagen:0.6.0 .
+# hagen with its live clients. Build it in the root of a clone: podman build -t registry.example.com/hagen:0.7.0 .
 # Docker needs `-f Containerfile` as well.
 FROM rust:1.95-slim-bookworm AS build
 WORKDIR /src

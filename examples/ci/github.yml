@@ -27,7 +27,7 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: OWNER/hagen/examples/ci@v0.6.0
+      - uses: OWNER/hagen/examples/ci@v0.7.0
         with:
           since: true
           fail-on: warning

@@ -9,7 +9,7 @@ workflow:
     - when: always
 include:
   - project: GROUP/hagen
-    ref: v0.6.0
+    ref: v0.7.0
     file: examples/ci/templates/hagen.yml
     inputs:
       releases: https://github.com/OWNER/hagen/releases/download

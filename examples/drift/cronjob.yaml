@@ -32,7 +32,7 @@ spec:
           containers:
             - name: hagen
               # Built with the Containerfile in the root of hagen's repository.
-              image: registry.example.com/hagen:0.6.0
+              image: registry.example.com/hagen:0.7.0
               args:
                 - diff
                 - /blueprint/blueprint.yaml
