@@ -9,7 +9,6 @@
 )]
 
 mod agreement;
-mod api;
 mod assess;
 mod check;
 mod cli;

@@ -122,7 +122,7 @@ impl Postgres {
         self.spec.runtime()
     }
 
-    pub(crate) fn uses_patroni(&self) -> bool {
+    pub fn uses_patroni(&self) -> bool {
         self.spec.uses_patroni()
     }
 
@@ -468,7 +468,7 @@ pub struct Redis {
 
 impl Redis {
     /// Whether hagen renders the store, for Kubernetes or hosts.
-    pub(crate) fn is_self_hosted(&self) -> bool {
+    pub fn is_self_hosted(&self) -> bool {
         Vendor::for_redis(&self.spec).is_none()
     }
 

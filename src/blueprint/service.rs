@@ -269,6 +269,3 @@ impl Service {
             .unwrap_or(Duration::from_secs(3600))
     }
 }
-
-// The released name.
-pub use self::node_detection_time as seen;

@@ -242,9 +242,6 @@ pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) ->
 /// Only this many characters of a word are compared.
 const MAX_CHARS: usize = 64;
 
-// The released name.
-pub use self::BaselineState as Past;
-
 #[cfg(test)]
 mod tests {
     use super::nearest;

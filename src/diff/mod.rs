@@ -407,9 +407,3 @@ fn uncompared_note(
     }
     (!parts.is_empty()).then(|| format!("not compared, because no source shows them: {}", parts.join(", ")))
 }
-
-// The released name.
-pub use self::ChangeKind as What;
-
-// The released name.
-pub use self::RiskRating as Graded;

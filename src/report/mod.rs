@@ -268,6 +268,3 @@ pub fn count(sections: &[Section<'_>]) -> [usize; 3] {
     }
     counts
 }
-
-// The released name.
-pub use self::sanitize_message as said;

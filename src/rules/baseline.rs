@@ -362,9 +362,6 @@ fn parse_entry(line: &str) -> Option<(Entry, usize)> {
     is_whole.then_some((entry, count))
 }
 
-// The released name.
-pub use self::is_rego as is_own;
-
 #[cfg(test)]
 mod tests {
     use super::*;

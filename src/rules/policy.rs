@@ -322,6 +322,3 @@ pub fn place(document: &Document, path: &Path) -> String {
         |source| format!("`{path}` ({}:{})", source.name, source.position(span.start).line),
     )
 }
-
-// The released name.
-pub use self::is_rego as is_own;

@@ -480,9 +480,6 @@ pub fn apply(
     report
 }
 
-// The released name.
-pub use self::WaiverReport as Said;
-
 #[cfg(test)]
 mod tests {
     use super::{is_date, parse_waiver};

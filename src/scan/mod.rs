@@ -479,6 +479,3 @@ fn repeats_head(source: &Source, problem: &Diagnostic) -> bool {
             !head.contains("\nspec:") && rest.starts_with(head) && rest[head.len()..].contains("\nspec:")
         })
 }
-
-// The released name.
-pub use self::FileSet as Estate;

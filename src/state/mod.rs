@@ -337,15 +337,3 @@ fn read_source(source: &str, owner: TreeOwner<'_>) -> Vec<Result<SourceContent, 
     }
     vec![recognise::read_source_file(source, &path, region)]
 }
-
-// The released name.
-pub use self::DryRunResults as Asked;
-
-// The released name.
-pub use self::QueryOptions as Manner;
-
-// The released name.
-pub use self::SourceError as Unread;
-
-// The released name.
-pub use self::TreeOwner as Whose;

@@ -3,9 +3,6 @@
 use super::{LOCK, WriteError};
 use crate::render::ArtifactSet;
 
-#[allow(clippy::unsafe_removed_from_name, reason = "0.1.0 released it under this name")]
-pub use self::refuse_unsafe as check;
-
 /// Checks that every path is safe to write inside the directory.
 pub fn refuse_unsafe(files: &ArtifactSet) -> Result<(), WriteError> {
     for path in files.keys() {

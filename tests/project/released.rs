@@ -154,18 +154,6 @@ fn another_version_that_renders_the_same_fails_no_check() {
         .prints("install hagen 9.0.0");
 }
 
-#[test]
-fn the_check_of_paths_keeps_its_first_name() {
-    let mut files = render_file(&data_path("blueprints/one-service.yaml"), None);
-    assert!(hagen::write::paths::check(&files).is_ok());
-    let outside = hagen::render::Artifact {
-        path: "../README.md".to_owned(),
-        ..files["README.md"].clone()
-    };
-    files.insert(outside.path.clone(), outside);
-    assert!(hagen::write::paths::check(&files).is_err());
-}
-
 /// The sample is the built-in catalog of that release, which uses every field that a user's catalog could.
 #[test]
 fn a_catalog_of_an_earlier_version_is_read() {

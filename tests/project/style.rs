@@ -84,16 +84,13 @@ fn find_violations(code: TokenStream) -> Vec<(usize, &'static str)> {
     violations
 }
 
-/// All Rust files except the API records, which are generated and never edited.
 fn rust_files() -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let api_records = root.join("tests/api");
     ["build.rs", "src", "tests"]
         .iter()
         .flat_map(|top| walkdir::WalkDir::new(root.join(top)).sort_by_file_name())
         .map(|entry| entry.unwrap().into_path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "rs"))
-        .filter(|path| !path.starts_with(&api_records))
         .collect()
 }
 

@@ -121,7 +121,7 @@ fn every_shard_counts(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     for redis in blueprint
         .redis
         .iter()
-        .filter(|redis| redis.is_rendered() && redis.spec.backup.is_some())
+        .filter(|redis| redis.is_self_hosted() && redis.spec.backup.is_some())
     {
         let shards = format!("< {}", redis.spec.shards());
         let mut rules =
@@ -182,7 +182,7 @@ fn promotion_begins_with_the_fence(blueprint: &Blueprint, set: &ArtifactSet) -> 
     let streams = blueprint
         .postgres
         .iter()
-        .any(|cluster| cluster.is_rendered() && cluster.spec.cross_region.is_some());
+        .any(|cluster| cluster.uses_patroni() && cluster.spec.cross_region.is_some());
     let mut wrong: Vec<String> = promotions
         .iter()
         .filter(|(_, text)| !text.split(PROMOTE).next().unwrap().contains("\n### fence."))
@@ -196,7 +196,7 @@ fn promotion_begins_with_the_fence(blueprint: &Blueprint, set: &ArtifactSet) -> 
 
 fn restores_are_tried(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     let asked = |cluster: &&hagen::blueprint::Postgres| {
-        cluster.is_rendered()
+        cluster.uses_patroni()
             && cluster
                 .spec
                 .backup
@@ -233,7 +233,7 @@ fn there_is_a_way_back(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> 
         .filter(|(_, text)| !text.contains("\n### decide.home"))
         .map(|(path, _)| format!("{path} tells how to promote, and no way back"))
         .collect();
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
+    for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted()) {
         let script = texts(set, &format!("redis/{}/", redis.name)).any(|(path, _)| path.ends_with("failback.sh"));
         let job = texts(set, &format!("kubernetes/redis-{}.yaml", redis.name))
             .any(|(_, text)| text.contains("failback.sh: |"));

@@ -101,7 +101,7 @@ impl Resolver<'_> {
                     .spec
                     .postgres
                     .get(name.as_str())
-                    .is_some_and(raw::Postgres::is_operated)
+                    .is_some_and(raw::Postgres::uses_cnpg)
                 {
                     let title = format!("the name `postgres-{name}` is already used in the same rendered directory");
                     self.problems.push(

@@ -82,9 +82,6 @@ fn fits_evidence(evidence: NameEvidence, value: &str) -> bool {
     }
 }
 
-// The released name.
-pub use self::is_credential_name as names_one;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -216,6 +216,3 @@ fn moved_from_suffix(difference: &Difference) -> String {
         .map(|from| format!(" (was {})", one_line(from)))
         .unwrap_or_default()
 }
-
-// The released name.
-pub use self::DiffReport as Shown;

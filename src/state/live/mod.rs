@@ -230,9 +230,3 @@ fn error_chain(error: &dyn std::error::Error) -> String {
     }
     message
 }
-
-// The released name.
-pub use self::query as ask;
-
-// The released name.
-pub use self::query_as as ask_as;
