@@ -161,12 +161,6 @@ impl raw::Postgres {
 }
 
 impl Postgres {
-    /// The directory of a region's archive, unless `backup.serverNames` names another. Every region has its own,
-    /// because each Cluster archives.
-    pub fn server_name(&self, region: &str) -> String {
-        server_name(&self.default_server_stem(region), self.backup_generation())
-    }
-
     /// Existing Clusters often share a path, so the region alone would not keep their archives apart.
     pub(super) fn default_server_stem(&self, region: &str) -> String {
         match self.spec.cluster_id() {

@@ -194,12 +194,6 @@ fn place_sentinels(redis: &Redis, region: &Region, layout: &[ShardEntries]) -> V
         .collect()
 }
 
-/// The nodes of a Redis cluster in a region, in the order of their index. This is the default, without the field
-/// `layout`.
-pub fn place(redis: &Redis, region: &Region) -> Vec<Node> {
-    redis.placement(region).default_nodes()
-}
-
 /// Places the nodes of one Redis in one region.
 pub(crate) struct RedisPlacement<'a> {
     pub name: &'a str,
@@ -431,12 +425,6 @@ impl Redis {
         (self.on_kubernetes() && names::redis_node(&self.name, number) == name).then_some(number)
     }
 
-    /// The nodes in a region, placed to survive a zone loss if the zones allow it (X-RD-5). This is the default,
-    /// without the field `layout`; the rendered `roles.json` has the nodes that follow from that field.
-    pub fn nodes(&self, region: &Region) -> Vec<Node> {
-        place(self, region)
-    }
-
     /// The sentinels in a region, without the field `layout`; none in cluster mode.
     pub fn sentinels(&self, region: &Region) -> Vec<Sentinel> {
         sentinels(self, region)
@@ -471,7 +459,7 @@ mod tests {
 
     fn nodes_and_losses(blueprint: &Blueprint) -> (Vec<Node>, Vec<ZoneLoss>) {
         let region = blueprint.primary();
-        let nodes = blueprint.redis[0].nodes(region);
+        let nodes = blueprint.redis_nodes(&blueprint.redis[0], region);
         let losses = zone_losses(&nodes, &region.spec.zones);
         (nodes, losses)
     }

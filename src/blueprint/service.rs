@@ -171,11 +171,6 @@ impl Service {
         self.spec.autoscale.is_some() && !self.is_scaled_to_zero(region)
     }
 
-    /// The port of its metrics.
-    pub fn metrics_port(&self) -> u16 {
-        self.spec.metrics.port.unwrap_or(self.spec.port)
-    }
-
     /// The port of its HTTP readiness probe, if that is not the port that clients use.
     pub(crate) fn separate_readiness_port(&self) -> Option<u16> {
         let probe = self.spec.probes.readiness.as_ref()?;

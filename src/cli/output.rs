@@ -8,7 +8,7 @@ use super::args::{Color, FindingsFormat, Global};
 use super::{Failure, paths};
 use crate::report::coverage::{LocatedGap, summarize_gaps};
 use crate::report::{
-    CheckFormat, Format, Look, Places, Section, count, failing, render, sanitize_message, with_gaps, with_places,
+    CheckFormat, Format, Look, Places, Section, check_report, count, failing, render, sanitize_message,
 };
 
 /// The two streams.
@@ -152,7 +152,7 @@ impl Console {
     /// Findings as commands to a runner of GitHub Actions.
     pub(crate) fn github_annotations(&self, sections: &[Section<'_>]) -> String {
         paths::for_forge(sections, |sections| {
-            with_places(sections, CheckFormat::Github, self.report_style(), Places::All)
+            check_report(sections, &[], CheckFormat::Github, self.report_style(), Places::All)
         })
     }
 
@@ -161,7 +161,7 @@ impl Console {
         let places = self.location_limit();
         let listed = if self.quiet { &[][..] } else { gaps };
         self.print_human(sections, |sections, look| {
-            with_gaps(sections, listed, CheckFormat::Human, look, places)
+            check_report(sections, listed, CheckFormat::Human, look, places)
         });
         if self.quiet {
             self.print_gap_summary(gaps);

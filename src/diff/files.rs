@@ -8,7 +8,6 @@ use super::{Change, ChangeKind, Comparison, Difference, Hunk};
 use crate::blueprint::Blueprint;
 use crate::blueprint::version::VERSION;
 use crate::render::artifact::is_chaos;
-use crate::render::omission::OmittedParts;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet, Selection};
 use crate::state::{LockedFile, Tree, Written};
 
@@ -26,7 +25,6 @@ pub(crate) fn compare_tree(
     blueprint: &Blueprint,
     set: &ArtifactSet,
     selection: &Selection,
-    omitted: OmittedParts,
     tree: &Tree,
 ) -> Result<Comparison, String> {
     let mut all = super::kubernetes::compare_manifests(blueprint, set, selection, tree)?;
@@ -35,7 +33,7 @@ pub(crate) fn compare_tree(
     for artifact in set
         .values()
         .filter(|artifact| is_compared(&artifact.path, artifact.kind.name()))
-        .filter(|artifact| !omitted.covers(artifact.kind, &artifact.path))
+        .filter(|artifact| !selection.omitted.covers(artifact.kind, &artifact.path))
     {
         match tree.files.get(&artifact.path) {
             Some((_, text)) if *text == artifact.text => all.same += 1,
@@ -67,7 +65,7 @@ pub(crate) fn compare_tree(
         .filter(|(_, (file, _))| is_left(file) && is_selected(file))
     {
         let kind = ArtifactKind::from_name(&file.kind);
-        if kind.is_some_and(|kind| omitted.covers(kind, path)) {
+        if kind.is_some_and(|kind| selection.omitted.covers(kind, path)) {
             continue;
         }
         let format = kind.map_or(FileFormat::Unknown, |kind| FileFormat::of_file(kind, path, text));

@@ -11,7 +11,7 @@ use crate::render::{ArtifactKind, ArtifactSet};
 use crate::state::{Cluster, LiveKind, Server, Wanted, Zone};
 
 /// The live sources to query, and those that cannot be reached.
-pub struct Reach {
+pub(crate) struct Reach {
     /// The sources to query.
     pub wanted: Wanted,
     /// Messages about requested sources without a known address or rendered files.
@@ -21,37 +21,9 @@ pub struct Reach {
 /// The addresses of `--endpoint`, by kind and name.
 pub(crate) type LiveEndpoints = BTreeMap<(LiveKind, Option<String>), Vec<String>>;
 
-/// Resolves the sources of these kinds. `endpoints` overrides the known addresses, by kind and name or by kind alone.
-pub fn reach(
-    blueprint: &Blueprint,
-    set: &ArtifactSet,
-    kinds: &[LiveKind],
-    endpoints: &BTreeMap<(LiveKind, Option<String>), Vec<String>>,
-) -> Result<Reach, String> {
-    let mut reach = reach_outside_pods(blueprint, set, kinds, endpoints)?;
-    // `Wanted` cannot describe a server in a pod, so users of the library must pass a dump.
-    if kinds.contains(&LiveKind::Patroni) {
-        for rest in patroni::rest_endpoints(set) {
-            let name = rest.server.name;
-            if !reach.wanted.patroni.iter().any(|server| server.name == name) {
-                reach
-                    .unreached
-                    .push(format!("Patroni of {name} runs on Kubernetes, so it has no address"));
-            }
-        }
-    }
-    if kinds.contains(&LiveKind::Redis) {
-        for artifact in redis::node_addresses(set).1 {
-            reach.unreached.push(format!(
-                "the nodes of {artifact} run on Kubernetes, so they have no address"
-            ));
-        }
-    }
-    Ok(reach)
-}
-
-/// Like `reach`, for a caller that reads the datastores on Kubernetes in their pods.
-pub(crate) fn reach_outside_pods(
+/// Resolves the sources of these kinds, except the datastores on Kubernetes, which are read in their pods. `endpoints`
+/// overrides the known addresses, by kind and name or by kind alone.
+pub(crate) fn reach(
     blueprint: &Blueprint,
     set: &ArtifactSet,
     kinds: &[LiveKind],
@@ -121,7 +93,7 @@ pub(crate) fn reach_outside_pods(
         }
     }
     if is_requested(LiveKind::Redis) {
-        reach.wanted.redis = redis::node_addresses(set).0;
+        reach.wanted.redis = redis::node_addresses(set);
     }
     for kind in kinds.iter().filter(|kind| !is_rendered(set, **kind)) {
         // A blueprint without records can still have leftovers in its zone.
@@ -161,7 +133,7 @@ pub(super) fn kube_context(
 }
 
 /// Whether anything is rendered that a kind of source could show.
-pub fn is_rendered(set: &ArtifactSet, kind: LiveKind) -> bool {
+pub(crate) fn is_rendered(set: &ArtifactSet, kind: LiveKind) -> bool {
     let has = |wanted: ArtifactKind| set.values().any(|artifact| artifact.kind == wanted);
     match kind {
         LiveKind::Kubernetes => has(ArtifactKind::Kubernetes),

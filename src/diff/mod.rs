@@ -42,7 +42,6 @@ use std::collections::BTreeSet;
 use self::datastores::InspectedDatastores;
 use crate::blueprint::Blueprint;
 use crate::document::Path;
-use crate::render::omission::OmittedParts;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet, Family, Selection};
 use crate::state::terraform::TerraformSource;
 use crate::state::{Deployed, HAGEN, Loaded, State, Written};
@@ -53,8 +52,7 @@ pub(crate) use kubernetes::rendered_values;
 pub(crate) use kubernetes::{CLIENT_SIDE, GITOPS};
 #[cfg(feature = "live")]
 pub(crate) use kubernetes::{parse_objects, scalars_equal};
-pub(crate) use live_endpoints::reach_outside_pods;
-pub use live_endpoints::{Reach, is_rendered, reach};
+pub(crate) use live_endpoints::{Reach, is_rendered, reach};
 pub use mask::Masks;
 pub use path::Step;
 pub use times::TimeChange;
@@ -184,66 +182,47 @@ fn route53_state(state: &State) -> route53::Route53State<'_> {
             | Deployed::Patroni(_)
             | Deployed::Redis(_)
             | Deployed::Layout(_)
-            | Deployed::Rules(_) => {}
+            | Deployed::Rules(_)
+            | Deployed::Terraform(_) => {}
         }
     }
     live
 }
 
-/// Compares the rendered files with the deployed state. `previous` is the last rendered tree; it identifies hagen's
-/// leftover fields.
+/// Compares the rendered files with the deployed state alone.
 pub fn compare(
     blueprint: &Blueprint,
     set: &ArtifactSet,
     selection: &Selection,
     state: &State,
-    previous: Option<&crate::state::Tree>,
     options: Options,
-) -> Comparison {
-    compare_as(blueprint, set, selection, state, previous, (options, HAGEN))
-}
-
-/// The same, where another field manager applies the objects, such as that of Argo CD: what it owns and is not rendered
-/// goes with its next sync.
-pub fn compare_as(
-    blueprint: &Blueprint,
-    set: &ArtifactSet,
-    selection: &Selection,
-    state: &State,
-    previous: Option<&crate::state::Tree>,
-    (options, manager): (Options, &str),
 ) -> Comparison {
     let sources = DiffSources {
         state,
-        terraform: &[],
         datastores: InspectedDatastores::default(),
-        previous,
-        omitted: OmittedParts::default(),
+        previous: None,
     };
-    compare_all(blueprint, set, selection, sources, (options, manager), Masks::default())
+    compare_all(blueprint, set, selection, sources, (options, HAGEN), Masks::default())
 }
 
 /// Everything that the rendered files are compared with.
 pub(crate) struct DiffSources<'a> {
     pub state: &'a State,
-    pub terraform: &'a [TerraformSource],
     pub datastores: InspectedDatastores,
+    /// The last rendered tree. It identifies hagen's leftover fields.
     pub previous: Option<&'a crate::state::Tree>,
-    /// The files that are not compared with an output directory. Nothing applies them, so their removal has no risk.
-    pub omitted: OmittedParts,
 }
 
-/// The same, with the states and plans of Terraform.
+/// Compares the rendered files with all sources. `manager` is the field manager that applies the objects: what it owns
+/// and is not rendered goes with its next apply.
 pub(crate) fn compare_all(
     blueprint: &Blueprint,
     set: &ArtifactSet,
     selection: &Selection,
     DiffSources {
         state,
-        terraform,
         datastores,
         previous,
-        omitted,
     }: DiffSources<'_>,
     (options, manager): (Options, &str),
     mut masks: Masks,
@@ -253,7 +232,7 @@ pub(crate) fn compare_all(
     let mut layouts = Vec::new();
     for deployed in &state.deployed {
         take(match deployed {
-            Deployed::Tree(tree) => files::compare_tree(blueprint, set, selection, omitted, tree),
+            Deployed::Tree(tree) => files::compare_tree(blueprint, set, selection, tree),
             Deployed::Patroni(live) => patroni::compare_config(set, live),
             Deployed::Redis(live) => redis::compare_node(set, live),
             Deployed::Layout(live) => {
@@ -262,7 +241,11 @@ pub(crate) fn compare_all(
             }
             // These are looked at together: a cluster may have several dumps, a Prometheus several files, and records
             // name checks.
-            Deployed::Kubernetes(_) | Deployed::Records(..) | Deployed::HealthChecks(..) | Deployed::Rules(_) => {
+            Deployed::Kubernetes(_)
+            | Deployed::Records(..)
+            | Deployed::HealthChecks(..)
+            | Deployed::Rules(_)
+            | Deployed::Terraform(_) => {
                 continue;
             }
         });
@@ -295,8 +278,9 @@ pub(crate) fn compare_all(
     if !rules.is_empty() {
         take(Ok(prometheus::compare_rules(blueprint, set, &rules)));
     }
+    let terraform: Vec<&TerraformSource> = state.terraform().collect();
     if !terraform.is_empty() {
-        take(terraform_state::compare_sources(set, selection, terraform, previous));
+        take(terraform_state::compare_sources(set, selection, &terraform, previous));
     }
     state
         .trees()
@@ -315,8 +299,11 @@ pub(crate) fn compare_all(
             .into_iter()
             .flat_map(|tree| files::provenance_notes(blueprint, tree).unknown),
     );
-    let is_added = |deployed: &Deployed| matches!(deployed, Deployed::Tree(tree) if tree.written == Written::Later);
-    all.is_first = state.deployed.iter().all(is_added) && terraform.iter().all(TerraformSource::is_plan);
+    all.is_first = state.deployed.iter().all(|deployed| match deployed {
+        Deployed::Tree(tree) => tree.written == Written::Later,
+        Deployed::Terraform(output) => output.is_plan(),
+        _ => false,
+    });
     let unseen = uncompared_note(
         set,
         state,

@@ -136,20 +136,16 @@ pub(super) fn is_rendered_outside(set: &ArtifactSet, artifacts: &[String]) -> bo
         .any(|node| !artifacts.contains(&node.artifact))
 }
 
-/// The rendered nodes on hosts as live sources, and the files of those that run on Kubernetes.
-pub(crate) fn node_addresses(set: &ArtifactSet) -> (Vec<Server>, Vec<String>) {
+/// The rendered nodes on hosts as live sources.
+pub(crate) fn node_addresses(set: &ArtifactSet) -> Vec<Server> {
     let hosts: BTreeSet<&str> = set
         .values()
         .filter(|artifact| artifact.kind == ArtifactKind::Redis && !artifact.path.ends_with("/sentinel.conf"))
         .map(|artifact| artifact.path.as_str())
         .collect();
     let mut servers = Vec::new();
-    let mut inside = Vec::new();
     for node in rendered_nodes(set) {
         if !hosts.contains(node.artifact.as_str()) {
-            if !inside.contains(&node.artifact) {
-                inside.push(node.artifact);
-            }
             continue;
         }
         let setting = |key: &str| {
@@ -184,7 +180,7 @@ pub(crate) fn node_addresses(set: &ArtifactSet) -> (Vec<Server>, Vec<String>) {
             });
         }
     }
-    (servers, inside)
+    servers
 }
 
 fn rendered_nodes(set: &ArtifactSet) -> Vec<RenderedRedisConfig> {

@@ -525,10 +525,6 @@ impl Rate {
     pub const fn per_minute(self) -> u64 {
         self.0
     }
-    /// In whole events per second, rounded up.
-    pub const fn per_second(self) -> u64 {
-        self.0.div_ceil(60)
-    }
 }
 
 impl fmt::Display for Rate {

@@ -107,10 +107,5 @@ pub(crate) fn find_lone_release(
     let has_chart = release
         .local_directory()
         .is_none_or(|directory| is_chart(repository, directory));
-    // The errors and baselines of such a check must stay those of 0.4.0, which knows neither of these fields.
-    has_chart.then(|| ChartRelease {
-        replaces_defaults: false,
-        parameters: Vec::new(),
-        ..release
-    })
+    has_chart.then_some(release)
 }

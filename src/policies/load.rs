@@ -237,11 +237,6 @@ fn is_rego_v1(words: &[RegoToken<'_>]) -> bool {
 }
 
 impl Policies {
-    /// The texts, for reports.
-    pub fn document(&self) -> &Document {
-        &self.document
-    }
-
     /// The rules whose name is wanted, by package and name.
     pub(super) fn find_rules(&self, wanted: impl Fn(&str) -> bool) -> Vec<RegoRule> {
         let mut rules: Vec<RegoRule> = Vec::new();

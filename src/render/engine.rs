@@ -11,9 +11,7 @@ use std::sync::OnceLock;
 use serde::Serialize;
 use tera::{Context, EscapeFn, Kwargs, State, Tera, Value};
 
-use super::omission::OmittedParts;
 use super::quote;
-use super::selection::FileScope;
 use crate::blueprint::units::humanize_duration;
 use crate::diagnostics::nearest;
 use crate::document::text::with_line_feeds;
@@ -88,10 +86,6 @@ pub struct Engine {
     engines: BTreeMap<Syntax, Tera>,
     /// Every other template is compiled when it is first used, because most blueprints use few of them.
     on_demand: BTreeMap<&'static str, OnceLock<Result<Tera, String>>>,
-    /// The parts that no page may refer to. They belong to the selection, but that released type cannot get a field.
-    pub(crate) omitted: OmittedParts,
-    /// The kinds of file to render. They also belong to the selection.
-    pub(crate) scope: FileScope,
 }
 
 impl Engine {
@@ -142,12 +136,7 @@ impl Engine {
         }
         let on_demand = embedded_paths().map(|path| (path, OnceLock::new())).collect();
         if errors.is_empty() {
-            Ok(Self {
-                engines,
-                on_demand,
-                omitted: OmittedParts::default(),
-                scope: FileScope::All,
-            })
+            Ok(Self { engines, on_demand })
         } else {
             Err(errors)
         }

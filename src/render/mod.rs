@@ -100,7 +100,7 @@ pub(crate) fn render_assessed(
     // The README describes only the files that are written.
     let (omitted, mut jobs): (Vec<Job>, Vec<Job>) = jobs
         .into_iter()
-        .partition(|job| engine.omitted.covers(job.kind, &job.path));
+        .partition(|job| selection.omitted.covers(job.kind, &job.path));
     docs::render_readme(plan, renderer, &mut jobs);
     let omitted_paths = omitted.iter().map(|job| job.path.clone());
     let omitted_runbooks: Vec<String> = omitted_paths.filter(|path| omission::is_runbook(path)).collect();

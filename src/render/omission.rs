@@ -30,7 +30,7 @@ pub(crate) enum OptionalPart {
 
 /// The parts that are left out for one blueprint. Markdown templates see them as `omitted_parts`.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
-pub(crate) struct OmittedParts {
+pub struct OmittedParts {
     pub alert_tests: bool,
     pub rule_files: bool,
     chaos: bool,

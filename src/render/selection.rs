@@ -1,13 +1,15 @@
 //! Selects the files to render.
 
 use super::artifact::{ArtifactKind, Family};
+use super::omission::OmittedParts;
 
 /// The families that have Kubernetes objects to apply.
 const OBJECT_FAMILIES: [Family; 4] = [Family::Kubernetes, Family::Patroni, Family::Redis, Family::Alerts];
 
 /// A filter on the kinds of file.
-#[derive(Clone, Copy)]
-pub(crate) enum FileScope {
+#[derive(Debug, Clone, Copy, Default)]
+pub enum FileScope {
+    #[default]
     All,
     /// The Kubernetes objects, and the kustomizations that must list them.
     Objects,
@@ -19,7 +21,7 @@ impl FileScope {
     }
 }
 
-/// A filter on families and regions.
+/// The files that a command renders.
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
     /// Only these families; all when empty.
@@ -28,6 +30,10 @@ pub struct Selection {
     pub skip: Vec<Family>,
     /// Only these regions; all, and what is global, when empty.
     pub regions: Vec<String>,
+    /// The kinds of file to render.
+    pub scope: FileScope,
+    /// The parts that are rendered and verified, but not written or compared. No README or runbook refers to them.
+    pub omitted: OmittedParts,
 }
 
 impl Selection {

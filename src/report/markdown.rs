@@ -24,7 +24,7 @@ pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap], places: Plac
     let gaps = Vec::from_iter(gaps.iter().filter(|gap| gap.changed_files.is_none()).cloned());
     let kinds = kinds::group_findings(sections);
 
-    let mut heading = vec![summary(sections).trim_end().to_owned()];
+    let mut heading = vec![summary(sections, &[]).trim_end().to_owned()];
     heading.extend(quote_worst(&kinds).filter(|quote| quote.len() <= limit / 2));
     heading.extend(match skipped.len() {
         0 => summarize_gaps(&gaps).map(|counts| counts.replace("not checked: ", GAP_WORDS)),

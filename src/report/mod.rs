@@ -23,7 +23,7 @@ mod secret_objects;
 pub use fit::LIMIT;
 pub use github::annotation;
 pub use junit::escaped;
-pub(crate) use markdown::render as comment_with_gaps;
+pub(crate) use markdown::render as check_comment;
 pub(crate) use place::hash_parts;
 #[cfg(feature = "live")]
 pub(crate) use place::sanitize_json;
@@ -126,18 +126,8 @@ pub enum Places {
     All,
 }
 
-/// The report of `check` in a format.
-pub fn check(sections: &[Section<'_>], format: CheckFormat, look: Look) -> String {
-    with_places(sections, format, look, Places::Few)
-}
-
-/// Like `check`, with a choice of how many locations to list.
-pub fn with_places(sections: &[Section<'_>], format: CheckFormat, look: Look, places: Places) -> String {
-    with_gaps(sections, &[], format, look, places)
-}
-
 /// The report of `check`, with the list of things that it did not judge.
-pub(crate) fn with_gaps(
+pub(crate) fn check_report(
     sections: &[Section<'_>],
     gaps: &[LocatedGap],
     format: CheckFormat,
@@ -148,7 +138,7 @@ pub(crate) fn with_gaps(
     match format {
         CheckFormat::Human => {
             let findings = human::render_grouped(sections, look, places);
-            findings + &coverage::list_gaps(gaps, places) + &summary_with_gaps(sections, gaps)
+            findings + &coverage::list_gaps(gaps, places) + &summary(sections, gaps)
         }
         CheckFormat::Concise => concise::render(sections) + &concise::render_gaps(gaps, places),
         CheckFormat::Json => json::render(sections, gaps, None),
@@ -158,11 +148,6 @@ pub(crate) fn with_gaps(
         CheckFormat::Gitlab => gitlab::render(sections, &listed),
         CheckFormat::Markdown => markdown::render(sections, gaps, places, LIMIT),
     }
-}
-
-/// The findings as a comment on a pull request, of at most `limit` bytes.
-pub fn comment(sections: &[Section<'_>], places: Places, limit: usize) -> String {
-    markdown::render(sections, &[], places, limit)
 }
 
 /// The findings that the command fails because of, section by section: what `--quiet` leaves of a report for people.
@@ -184,13 +169,8 @@ fn is_failing(section: &Section<'_>, finding: &Diagnostic) -> bool {
     finding.counts() && (reaches || is_fixed(finding))
 }
 
-/// A one-line summary: `2 errors, 1 warning, 3 waived, 500 in the baseline`.
-pub fn summary(sections: &[Section<'_>]) -> String {
-    summary_with_gaps(sections, &[])
-}
-
-/// The same line, followed by the numbers of things that were not judged.
-pub(crate) fn summary_with_gaps(sections: &[Section<'_>], gaps: &[LocatedGap]) -> String {
+/// A one-line summary, followed by the numbers of things that were not checked: `2 errors, 1 warning, 3 waived`.
+pub(crate) fn summary(sections: &[Section<'_>], gaps: &[LocatedGap]) -> String {
     let [errors, warnings, infos] = count(sections);
     let waived = waived(sections);
     let plural = |n: usize, word: &str| format!("{n} {word}{}", if n == 1 { "" } else { "s" });

@@ -186,11 +186,6 @@ impl Baseline {
         self.seen.entry(entry).or_default().count += 1;
     }
 
-    /// Adds a finding with its message. A finding with another message counts as new.
-    pub fn add_with_message(&mut self, entry: Entry, message: String) {
-        self.seen.entry(entry).or_default().messages.push(message);
-    }
-
     /// Merges the selected entries of `other`, keeping the larger count where both have one.
     pub fn keep(&mut self, other: Self, include: impl Fn(&Entry) -> bool) {
         for (entry, former) in other.seen.into_iter().filter(|(entry, _)| include(entry)) {

@@ -1,29 +1,19 @@
-//! The Kustomize builds that each file is part of, and the nearness of files.
+//! The Kustomize builds that each file is part of.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use super::FileSet;
 use super::kustomize::Kustomize;
 
-/// The directory layout and Kustomize builds of a file set.
+/// The Kustomize builds of a file set.
 #[derive(Debug, Default)]
 pub struct Places {
-    /// The names of the directories that each file lies in.
-    directories: Arc<Vec<Vec<String>>>,
     /// The indices of the builds that include each file.
     built: BTreeMap<u32, BTreeSet<usize>>,
 }
 
 impl Places {
     pub fn from_files(file_set: &FileSet) -> Self {
-        let directory = |name: &str| {
-            let mut parts: Vec<String> = name.split('/').map(str::to_owned).collect();
-            parts.pop();
-            parts
-        };
-        let all = || Arc::new(file_set.sources.iter().map(|source| directory(&source.name)).collect());
-        let directories = Arc::clone(file_set.shared.directories.get_or_init(all));
         let mut built: BTreeMap<u32, BTreeSet<usize>> = BTreeMap::new();
         let builds = Kustomize::from_files(file_set).root_builds();
         for (number, files) in builds.into_iter().enumerate() {
@@ -31,7 +21,7 @@ impl Places {
                 built.entry(file).or_default().insert(number);
             });
         }
-        Self { directories, built }
+        Self { built }
     }
 
     /// Whether a Kustomization leads to a file.
@@ -53,15 +43,6 @@ impl Places {
                 .any(|builds| builds.contains(build))
         };
         self.built.get(&file).is_some_and(|builds| builds.iter().all(has_one))
-    }
-
-    /// The number of leading directories that two files share.
-    pub fn common_depth(&self, left: u32, other: u32) -> usize {
-        let parts = |file: u32| self.directories.get(file as usize).into_iter().flatten();
-        parts(left)
-            .zip(parts(other))
-            .take_while(|(left, other)| left == other)
-            .count()
     }
 
     /// Whether Kustomizations list both files, but no build has the two together.

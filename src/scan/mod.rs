@@ -206,12 +206,6 @@ impl FileSet {
         }
     }
 
-    /// Returns the set unchanged: no finding depends on the paths that the user named.
-    #[must_use]
-    pub const fn below(self, _roots: &[String]) -> Self {
-        self
-    }
-
     /// Adds the texts of the CI pipelines that deploy these files. No rule checks them.
     #[must_use]
     pub fn deployed_by(self, pipelines: Vec<String>) -> Self {

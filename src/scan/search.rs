@@ -49,8 +49,6 @@ pub(super) struct SourceCache {
     pub malformed: OnceLock<BTreeSet<u32>>,
     /// The Kustomizations that have a duplicate key, of which Kustomize takes the last value.
     pub ambiguous_lists: OnceLock<BTreeSet<u32>>,
-    /// The names of the directories of each source.
-    pub directories: OnceLock<Arc<Vec<Vec<String>>>>,
 }
 
 impl SourceCache {

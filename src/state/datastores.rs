@@ -1,4 +1,4 @@
-//! What hagen asks of running datastores, and the answers that the released [`State`](super::State) cannot hold.
+//! What hagen asks of running datastores, and their answers.
 
 use std::collections::{BTreeMap, BTreeSet};
 

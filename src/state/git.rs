@@ -192,7 +192,7 @@ fn find_tree_prefix(
         let all: Vec<String> = owned.iter().map(|prefix| format!("{prefix}{LOCK}")).collect();
         let why = format!(
             "it contains several output directories of `{}`: {}",
-            owner.blueprint(),
+            owner.blueprint,
             all.join(", ")
         );
         return Err(SourceError::new(source, why, format!("use `git:{revision}:DIRECTORY`")));

@@ -26,7 +26,8 @@ use serde_json::Value;
 pub use crate::kubernetes::id::ObjectId;
 pub use crate::write::LockedFile;
 pub use layout::{Layout, Member};
-pub use tree::{Tree, TreeOwner, Written};
+pub(crate) use tree::TreeOwner;
+pub use tree::{Tree, Written};
 pub use wanted::{Cluster, LiveKind, QueryOptions, Server, Wanted, Zone};
 
 /// The field manager that hagen's objects are applied with.
@@ -92,7 +93,6 @@ pub struct Loaded {
 }
 
 /// The contents of one source.
-#[derive(Debug, Clone)]
 pub enum Deployed {
     /// A tree that was rendered before.
     Tree(Tree),
@@ -110,6 +110,8 @@ pub enum Deployed {
     Records(String, Vec<Value>),
     /// Health checks of Route 53, and the source.
     HealthChecks(String, Vec<Value>),
+    /// The state or a plan of a Terraform root module.
+    Terraform(terraform::TerraformSource),
 }
 
 impl Deployed {
@@ -131,7 +133,7 @@ impl Deployed {
 }
 
 /// The deployed state.
-#[derive(Debug, Clone, Default)]
+#[derive(Default)]
 pub struct State {
     /// The contents of each source.
     pub deployed: Vec<Deployed>,
@@ -146,6 +148,14 @@ impl State {
             } else {
                 None
             }
+        })
+    }
+
+    /// The sources that are states or plans of Terraform.
+    pub(crate) fn terraform(&self) -> impl Iterator<Item = &terraform::TerraformSource> {
+        self.deployed.iter().filter_map(|source| match source {
+            Deployed::Terraform(output) => Some(output),
+            _ => None,
         })
     }
 
@@ -174,12 +184,6 @@ impl State {
             }
         }
     }
-}
-
-/// The contents of one source, including the kinds that the released [`Deployed`] cannot gain.
-enum SourceContent {
-    Deployed(Deployed),
-    Terraform(terraform::TerraformSource),
 }
 
 /// A source that cannot be read: its name, what is wrong, and what to do.
@@ -214,39 +218,16 @@ impl SourceError {
 
 /// Reads sources: `PATH`, `NAME=PATH` with the name of a region or of a cluster, `git:REVISION[:DIRECTORY]`. What can
 /// be read is returned beside what cannot.
-pub fn read(sources: &[String], blueprint: &str) -> (State, Vec<SourceError>) {
-    read_of(sources, TreeOwner::Blueprint(blueprint))
-}
-
-/// The same, where a revision may hold trees of several environments.
-pub fn read_of(sources: &[String], owner: TreeOwner<'_>) -> (State, Vec<SourceError>) {
-    let (state, terraform, mut errors) = read_all(sources, owner);
-    errors.extend(terraform.iter().map(|unread| {
-        SourceError::new(
-            &unread.source,
-            "it is a state or a plan of Terraform",
-            "pass it to `hagen diff --against`",
-        )
-    }));
-    (state, errors)
-}
-
-/// The same, with the states and plans of Terraform.
-pub(crate) fn read_all(
-    sources: &[String],
-    owner: TreeOwner<'_>,
-) -> (State, Vec<terraform::TerraformSource>, Vec<SourceError>) {
+pub(crate) fn read(sources: &[String], owner: TreeOwner<'_>) -> (State, Vec<SourceError>) {
     let mut state = State::default();
-    let mut terraform = Vec::new();
     let mut errors = Vec::new();
     for found in sources.iter().flat_map(|source| read_source(source, owner)) {
         match found {
-            Ok(SourceContent::Deployed(deployed)) => state.deployed.push(deployed),
-            Ok(SourceContent::Terraform(source)) => terraform.push(source),
+            Ok(deployed) => state.deployed.push(deployed),
             Err(problem) => errors.push(problem),
         }
     }
-    (state, terraform, errors)
+    (state, errors)
 }
 
 /// The content of a file. One that has no end, such as a device, is refused.
@@ -272,16 +253,11 @@ fn read_regular_file(path: &Path) -> anyhow::Result<Vec<u8>> {
 }
 
 /// Reads the tree that was rendered before: a directory, or `git:REVISION[:DIRECTORY]`.
-pub fn tree(source: &str, blueprint: &str) -> Result<Tree, SourceError> {
-    tree_of(source, TreeOwner::Blueprint(blueprint))
-}
-
-/// The same, where a revision may hold trees of several environments.
-pub fn tree_of(source: &str, owner: TreeOwner<'_>) -> Result<Tree, SourceError> {
+pub(crate) fn read_tree(source: &str, owner: TreeOwner<'_>) -> Result<Tree, SourceError> {
     if let Some(revision) = source.strip_prefix("git:") {
         let tree = git::read_tree(source, revision, owner)?;
         if tree.written == Written::Nowhere {
-            let why = format!("it contains no {} of `{}`", crate::write::LOCK, owner.blueprint());
+            let why = format!("it contains no {} of `{}`", crate::write::LOCK, owner.blueprint);
             return Err(SourceError::new(
                 source,
                 why,
@@ -301,13 +277,9 @@ pub(crate) fn split_prefix(source: &str) -> (Option<String>, &str) {
 }
 
 /// A source; a directory of files is one for each of them.
-fn read_source(source: &str, owner: TreeOwner<'_>) -> Vec<Result<SourceContent, SourceError>> {
+fn read_source(source: &str, owner: TreeOwner<'_>) -> Vec<Result<Deployed, SourceError>> {
     if let Some(revision) = source.strip_prefix("git:") {
-        return vec![
-            git::read_tree(source, revision, owner)
-                .map(Deployed::Tree)
-                .map(SourceContent::Deployed),
-        ];
+        return vec![git::read_tree(source, revision, owner).map(Deployed::Tree)];
     }
     let (region, path) = split_prefix(source);
     let path = PathBuf::from(path);
@@ -321,11 +293,7 @@ fn read_source(source: &str, owner: TreeOwner<'_>) -> Vec<Result<SourceContent, 
                     hint,
                 ))];
             }
-            return vec![
-                Tree::read(source, &path)
-                    .map(Deployed::Tree)
-                    .map(SourceContent::Deployed),
-            ];
+            return vec![Tree::read(source, &path).map(Deployed::Tree)];
         }
         if kustomize::changes_files(&path) {
             return vec![

@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::terraform::{self, TerraformSource};
-use super::{Deployed, Dump, Dynamic, Layout, Loaded, MAX_FILE_BYTES, Node, SourceContent, SourceError, dump, layout};
+use super::{Deployed, Dump, Dynamic, Layout, Loaded, MAX_FILE_BYTES, Node, SourceError, dump, layout};
 use crate::document::terraform::begins_output;
 use crate::document::{Source, plain, text, yaml};
 
@@ -23,11 +23,7 @@ pub(super) fn is_data(name: &str) -> bool {
 }
 
 /// Reads all files of a directory that is not a rendered tree.
-pub(super) fn read_directory(
-    source: &str,
-    path: &Path,
-    region: Option<String>,
-) -> Vec<Result<SourceContent, SourceError>> {
+pub(super) fn read_directory(source: &str, path: &Path, region: Option<String>) -> Vec<Result<Deployed, SourceError>> {
     let entries = std::fs::read_dir(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     let mut names: Vec<String> = match entries {
         Ok(entries) => entries
@@ -78,11 +74,7 @@ pub(super) fn read_directory(
 }
 
 /// Reads a file, or standard input for `-`.
-pub(super) fn read_source_file(
-    source: &str,
-    path: &Path,
-    region: Option<String>,
-) -> Result<SourceContent, SourceError> {
+pub(super) fn read_source_file(source: &str, path: &Path, region: Option<String>) -> Result<Deployed, SourceError> {
     parse_source(source, read_source_bytes(source, path)?, region)
 }
 
@@ -150,15 +142,15 @@ pub(super) fn decode_source(source: &str, bytes: Vec<u8>) -> Result<String, Sour
     Ok(text)
 }
 
-pub(super) fn parse_source(source: &str, bytes: Vec<u8>, region: Option<String>) -> Result<SourceContent, SourceError> {
+pub(super) fn parse_source(source: &str, bytes: Vec<u8>, region: Option<String>) -> Result<Deployed, SourceError> {
     let text = decode_source(source, bytes)?;
     Ok(match terraform::parse_output(source, &text)? {
-        Some(content) => SourceContent::Terraform(TerraformSource {
+        Some(content) => Deployed::Terraform(TerraformSource {
             source: source.to_owned(),
             name: region,
             content,
         }),
-        None => SourceContent::Deployed(parse_deployed(source, text, region)?),
+        None => parse_deployed(source, text, region)?,
     })
 }
 

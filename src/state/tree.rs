@@ -40,22 +40,15 @@ pub enum Written {
 
 /// Identifies the tree to look for.
 #[derive(Debug, Clone, Copy)]
-pub enum TreeOwner<'a> {
-    /// That of a blueprint, in whichever environment.
-    Blueprint(&'a str),
-    /// That of a blueprint in this environment; of the base where there is none.
-    Environment(&'a str, Option<&'a str>),
+pub(crate) struct TreeOwner<'a> {
+    pub blueprint: &'a str,
+    /// `None` for the base.
+    pub environment: Option<&'a str>,
 }
 
-impl<'a> TreeOwner<'a> {
-    pub(super) const fn blueprint(self) -> &'a str {
-        let (Self::Blueprint(name) | Self::Environment(name, _)) = self;
-        name
-    }
-
+impl TreeOwner<'_> {
     pub(super) fn matches_lock(self, lock: &Lock) -> bool {
-        let is_other = matches!(self, Self::Environment(_, wanted) if wanted != lock.environment.as_deref());
-        lock.blueprint == self.blueprint() && !is_other
+        lock.blueprint == self.blueprint && lock.environment.as_deref() == self.environment
     }
 }
 
@@ -64,7 +57,7 @@ impl Tree {
     pub(super) fn empty(source: &str, owner: TreeOwner<'_>, written: Written) -> Self {
         Self {
             source: source.to_owned(),
-            blueprint: owner.blueprint().to_owned(),
+            blueprint: owner.blueprint.to_owned(),
             files: BTreeMap::new(),
             written,
         }

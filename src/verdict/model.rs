@@ -61,18 +61,12 @@ pub(crate) struct WhatIf {
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct Scenario {
     pub id: &'static str,
-    #[serde(serialize_with = "serialize_released_title")]
     pub title: &'static str,
     /// The key of `objectives.scenarios` that contains its objectives.
     pub targets: &'static str,
     pub rows: Vec<Row>,
     /// The effects of a second failure before the first is repaired. These rows have no objectives.
     pub second: Vec<Row>,
-}
-
-/// JSON keeps the titles that were released, because scripts may compare them.
-fn serialize_released_title<S: serde::Serializer>(title: &str, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_str(&title.replace("datastore", "store"))
 }
 
 /// The services and datastores that have the same results and objectives after one fault.

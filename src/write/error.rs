@@ -23,6 +23,20 @@ pub enum WriteError {
         /// The blueprint and environment being rendered.
         ours: String,
     },
+    /// The directory has seen a recovery that the blueprint lacks.
+    LowerEpoch {
+        /// The directory.
+        root: PathBuf,
+        /// Both epochs.
+        lower: LowerEpoch,
+    },
+    /// The caller has reviewed the former output, and objects to the change.
+    Refused {
+        /// The directory.
+        root: PathBuf,
+        /// The objection.
+        refusal: Refusal,
+    },
     /// Another run works on the directory.
     Busy {
         /// The directory.
@@ -63,6 +77,36 @@ pub enum WriteError {
         /// The underlying error.
         error: Error,
     },
+}
+
+/// The blueprint has a lower epoch than the output directory.
+#[derive(Debug)]
+pub struct LowerEpoch {
+    pub(super) of_directory: u32,
+    pub(super) of_blueprint: u32,
+}
+
+impl LowerEpoch {
+    pub(crate) const FIX: &str = "name every overlay of the blueprint, or run `hagen recover commit` on the plan of \
+                                  the last recovery. Pass --force only if that recovery was never deployed";
+
+    pub(crate) fn describe(&self, root: &Path) -> String {
+        format!(
+            "{} has epoch {}, but the blueprint has epoch {}, so its output would undo a recovery",
+            root.display(),
+            self.of_directory,
+            self.of_blueprint
+        )
+    }
+}
+
+/// An objection to replacing the former output.
+#[derive(Debug)]
+pub struct Refusal {
+    /// The harm that the change would do.
+    pub why: String,
+    /// What to change instead.
+    pub fix: String,
 }
 
 /// A file that is not overwritten or removed.
@@ -162,6 +206,8 @@ impl fmt::Display for WriteError {
                  next: render into another directory, one for each blueprint and environment",
                 root.display()
             ),
+            Self::LowerEpoch { root, lower } => write!(f, "nothing was written: {}", lower.describe(root)),
+            Self::Refused { root, refusal } => write!(f, "nothing was written to {}: {}", root.display(), refusal.why),
             Self::Busy { root } => write!(
                 f,
                 "another hagen is writing into {} right now\nnext: wait until it is done, and run again",

@@ -3,7 +3,7 @@
 use super::{Found, Request, State, epoch, markers};
 
 /// The output directory before a write.
-pub(crate) struct FormerOutput<'a> {
+pub struct FormerOutput<'a> {
     state: &'a State,
 }
 

@@ -69,6 +69,9 @@ pub struct Lock {
     pub blueprint: String,
     /// The environment, if one was chosen.
     pub environment: Option<String>,
+    /// In form 3 only: the epoch of the blueprint.
+    #[serde(default)]
+    pub epoch: u32,
     /// In form 1 only: the digest of the resolved model.
     #[serde(default)]
     pub model: String,
@@ -82,24 +85,6 @@ struct LockHead {
     format: u32,
     #[serde(default)]
     hagen: String,
-    #[serde(default)]
-    epoch: u32,
-}
-
-impl LockHead {
-    fn parse(bytes: &[u8]) -> Option<Self> {
-        serde_json::from_slice(bytes).ok()
-    }
-
-    fn newer_format_error(&self) -> Option<String> {
-        (self.format > EPOCH_FORMAT).then(|| {
-            format!(
-                "a newer hagen wrote it (format {}); install hagen {}",
-                self.format,
-                self.hagen.escape_debug()
-            )
-        })
-    }
 }
 
 impl LockedFile {
@@ -143,28 +128,10 @@ impl Lock {
 
     /// Reads a lock file of any form up to this version's.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
-        let head = LockHead::parse(bytes);
-        if let Some(why) = head.as_ref().and_then(LockHead::newer_format_error) {
+        if let Some(why) = Self::newer_format_error(bytes) {
             return Err(why);
         }
-        let lock = if head.is_some_and(|head| head.format == EPOCH_FORMAT) {
-            Self::parse_without_epoch(bytes)
-        } else {
-            serde_json::from_slice(bytes)
-        };
-        lock.map_err(|error| error.to_string())
-    }
-
-    /// This released type cannot get a field, so [`Self::read_epoch`] reads the epoch.
-    fn parse_without_epoch(bytes: &[u8]) -> serde_json::Result<Self> {
-        let mut fields: serde_json::Map<String, serde_json::Value> = serde_json::from_slice(bytes)?;
-        fields.shift_remove("epoch");
-        serde_json::from_value(fields.into())
-    }
-
-    /// The epoch in a lock file, or 0 if it has none.
-    pub(super) fn read_epoch(bytes: &[u8]) -> u32 {
-        LockHead::parse(bytes).map_or(0, |head| head.epoch)
+        serde_json::from_slice(bytes).map_err(|error| error.to_string())
     }
 
     /// Whether the lock is for the blueprint and the environment of a request.
@@ -174,16 +141,19 @@ impl Lock {
 
     /// An error message if the lock's format needs a newer hagen.
     pub(super) fn newer_format_error(bytes: &[u8]) -> Option<String> {
-        LockHead::parse(bytes)?.newer_format_error()
+        let head: LockHead = serde_json::from_slice(bytes).ok()?;
+        (head.format > EPOCH_FORMAT).then(|| {
+            format!(
+                "a newer hagen wrote it (format {}); install hagen {}",
+                head.format,
+                head.hagen.escape_debug()
+            )
+        })
     }
 
     /// Serializes the lock. git treats changes to adjacent lines as a conflict, so each file's changing fields share
     /// one line between two stable ones.
-    pub fn text(&self) -> String {
-        self.text_with_epoch(0)
-    }
-
-    pub(super) fn text_with_epoch(&self, epoch: u32) -> String {
+    pub(super) fn text(&self) -> String {
         // Growing would leave copies of several megabytes behind; capacity that stays unused takes no memory.
         let size: usize = self
             .files
@@ -196,11 +166,8 @@ impl Lock {
         let _ = writeln!(text, "  \"hagen\": {},", to_json(&self.hagen));
         let _ = writeln!(text, "  \"blueprint\": {},", to_json(&self.blueprint));
         let _ = writeln!(text, "  \"environment\": {},", to_json(&self.environment));
-        if epoch > 0 {
-            let _ = writeln!(text, "  \"epoch\": {epoch},");
-        }
-        if self.format == 1 {
-            let _ = writeln!(text, "  \"model\": {},", to_json(&self.model));
+        if self.epoch > 0 {
+            let _ = writeln!(text, "  \"epoch\": {},", self.epoch);
         }
         let _ = write!(text, "  \"files\": [");
         for (at, file) in self.files.iter().enumerate() {

@@ -20,9 +20,8 @@ mod state;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-pub(crate) use epoch::{EpochWriteError, LowerEpoch};
-pub use error::{Conflict, ConflictKind, WriteError};
-pub(crate) use former::FormerOutput;
+pub use error::{Conflict, ConflictKind, LowerEpoch, Refusal, WriteError};
+pub use former::FormerOutput;
 pub use lock::{LOCK, Lock, LockedFile, digest};
 pub use merge::{History, Merge};
 pub use paths::{JOURNAL, RUNNING, STAGE_PREFIX};
@@ -43,8 +42,8 @@ pub struct Request<'a> {
     pub blueprint: &'a str,
     /// The environment, if one was chosen.
     pub environment: Option<&'a str>,
-    /// Not used, and may be empty: a digest of the whole model in the lock would make any two branches conflict.
-    pub model: String,
+    /// The epoch of the blueprint. The lock records it, and only `force` lowers it.
+    pub epoch: u32,
     /// The Kubernetes objects in each file, as `verify` read them.
     pub objects: &'a BTreeMap<String, Vec<Object>>,
     /// Whether files that people edited are overwritten.
@@ -131,66 +130,38 @@ impl Before {
     }
 }
 
-/// Writes the files into a directory, which is made where it is not there.
-pub fn write(env: &dyn Env, root: &Path, request: &Request<'_>) -> Result<Outcome, WriteError> {
-    Ok(write_with(env, root, request, &|_, _| Vec::new())?.0)
-}
-
-/// The same in a checkout, whose history tells what a merge did from what people did.
-pub fn write_with(
+/// Writes the files into a directory, which is made if it does not exist, unless `review` objects to replacing the files
+/// that are there. `history` tells what a merge did from what people did.
+pub fn write(
     env: &dyn Env,
     root: &Path,
     request: &Request<'_>,
     history: History<'_>,
+    review: impl FnOnce(FormerOutput<'_>) -> Result<(), Refusal>,
 ) -> Result<(Outcome, Before), WriteError> {
-    write_directory(env, root, request, history, |state| Ok(epoch::locked_epoch(state)))
-}
-
-/// The same for a blueprint of this epoch. The lock records the epoch, and only `force` lowers it.
-pub(crate) fn write_at_epoch(
-    env: &dyn Env,
-    root: &Path,
-    request: &Request<'_>,
-    history: History<'_>,
-    epoch: u32,
-) -> Result<(Outcome, Before), EpochWriteError> {
-    write_reviewed(env, root, request, history, epoch, |_| Ok(()))
-}
-
-/// The same, unless `review` objects to replacing the files that are there.
-pub(crate) fn write_reviewed(
-    env: &dyn Env,
-    root: &Path,
-    request: &Request<'_>,
-    history: History<'_>,
-    epoch: u32,
-    review: impl FnOnce(FormerOutput<'_>) -> Result<(), EpochWriteError>,
-) -> Result<(Outcome, Before), EpochWriteError> {
-    write_directory(env, root, request, history, |state| {
-        let epoch = epoch::choose_epoch(state, request, epoch)?;
-        FormerOutput::new(state, request).map_or(Ok(()), review)?;
-        Ok(epoch)
-    })
-}
-
-/// `choose_epoch` sees the directory while it is locked, and after an interrupted run was finished.
-fn write_directory<E: From<WriteError>>(
-    env: &dyn Env,
-    root: &Path,
-    request: &Request<'_>,
-    history: History<'_>,
-    choose_epoch: impl FnOnce(&State) -> Result<u32, E>,
-) -> Result<(Outcome, Before), E> {
+    let named_root = root;
     paths::refuse_unsafe(request.files)?;
     let root = ensure_root(env, root)?;
     let running = root.join(RUNNING);
     let guard = env.lock(&running).map_err(|e| WriteError::io("lock", &running, e))?;
     let Some(guard) = guard else {
-        return Err(WriteError::Busy { root }.into());
+        return Err(WriteError::Busy { root });
     };
     let recovered = commit::recover_interrupted(env, &root, request.force)?;
     let mut state = State::read_with_force(env, &root, request.files, request.force)?;
-    let epoch = choose_epoch(&state)?;
+
+    // Both refusals must see the directory while it is locked, and after an interrupted run was finished.
+    let epoch = epoch::choose_epoch(&state, request).map_err(|lower| WriteError::LowerEpoch {
+        root: named_root.to_owned(),
+        lower,
+    })?;
+    if let Some(former) = FormerOutput::new(&state, request) {
+        review(former).map_err(|refusal| WriteError::Refused {
+            root: named_root.to_owned(),
+            refusal,
+        })?;
+    }
+
     merge::adopt_merged_files(&mut state, request.files, history);
     let plan = plan::plan_writes(request, &state, epoch)?;
     let refused = plan
@@ -201,8 +172,7 @@ fn write_directory<E: From<WriteError>>(
         return Err(WriteError::Conflicts {
             root,
             conflicts: plan.conflicts,
-        }
-        .into());
+        });
     }
     commit::apply_plan(env, &root, &plan)?;
     drop(guard);
@@ -219,47 +189,23 @@ fn write_directory<E: From<WriteError>>(
     Ok((outcome, Before::from_state(&state)))
 }
 
-/// Compares a directory with the files; nothing is written. Empty when it is up to date.
-pub fn check(env: &dyn Env, root: &Path, request: &Request<'_>) -> Result<Vec<Difference>, WriteError> {
-    Ok(compare_tree(env, root, request, &|_, _| Vec::new(), None)?.0)
-}
-
-/// Compares a directory with the files, and says what differs in each: what is there against what would be written, as
-/// the unified diff that a refusal shows. Files that are missing or extra have none.
-pub fn diffs(env: &dyn Env, root: &Path, request: &Request<'_>) -> Result<Vec<(Difference, String)>, WriteError> {
-    Ok(check_with(env, root, request, &|_, _| Vec::new(), true)?.0)
-}
-
-/// Compares a directory in a checkout with the files; the unified diffs are empty unless they are asked for.
-pub fn check_with(
-    env: &dyn Env,
-    root: &Path,
-    request: &Request<'_>,
-    history: History<'_>,
-    with_diffs: bool,
-) -> Result<(Vec<(Difference, String)>, Before), WriteError> {
-    let comparison = check_at_epoch(env, root, request, history, with_diffs, None)?;
-    Ok((comparison.differences, comparison.before))
-}
-
 /// How a directory differs from the files of a request.
-pub(crate) struct DirectoryComparison {
+pub struct DirectoryComparison {
     /// Each difference with its unified diff.
     pub differences: Vec<(Difference, String)>,
     pub before: Before,
     pub lower_epoch: Option<LowerEpoch>,
 }
 
-/// The same for a blueprint of this epoch. Without an epoch, that of the directory counts.
-pub(crate) fn check_at_epoch(
+/// Compares a directory with the files, and writes nothing. The unified diffs are empty unless they are asked for.
+pub fn check(
     env: &dyn Env,
     root: &Path,
     request: &Request<'_>,
     history: History<'_>,
     with_diffs: bool,
-    epoch: Option<u32>,
 ) -> Result<DirectoryComparison, WriteError> {
-    let (differences, state) = compare_tree(env, root, request, history, epoch)?;
+    let (differences, state) = compare_tree(env, root, request, history)?;
     let with_diff = |difference: Difference| {
         let artifact = request.files.get(&difference.path).filter(|_| with_diffs);
         let diff = artifact.map(|artifact| plan::unified_diff(artifact, state.at(&difference.path)));
@@ -268,7 +214,7 @@ pub(crate) fn check_at_epoch(
     Ok(DirectoryComparison {
         differences: differences.into_iter().map(with_diff).collect(),
         before: Before::from_state(&state),
-        lower_epoch: epoch.and_then(|epoch| LowerEpoch::find(&state, request, epoch)),
+        lower_epoch: LowerEpoch::find(&state, request),
     })
 }
 
@@ -277,7 +223,6 @@ fn compare_tree(
     root: &Path,
     request: &Request<'_>,
     history: History<'_>,
-    epoch: Option<u32>,
 ) -> Result<(Vec<Difference>, State), WriteError> {
     paths::refuse_unsafe(request.files)?;
     let there = env.look(root).map_err(|e| WriteError::io("read", root, e))?;
@@ -290,8 +235,7 @@ fn compare_tree(
     }
     let mut state = State::read(env, &root, request.files)?;
     merge::adopt_merged_files(&mut state, request.files, history);
-    let epoch = epoch.unwrap_or_else(|| epoch::locked_epoch(&state));
-    let mut differences = plan::find_differences(request, &state, epoch)?;
+    let mut differences = plan::find_differences(request, &state)?;
     let journal = root.join(JOURNAL);
     if env
         .look(&journal)

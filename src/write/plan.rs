@@ -107,18 +107,14 @@ pub(crate) fn plan_writes<'a>(request: &Request<'a>, state: &State, epoch: u32) 
         plan.upkeep.insert(file.path.clone());
         plan.writes.push(file);
     }
-    let text = merged.lock.text_with_epoch(epoch);
+    let text = merged.lock.text();
     plan.lock = (text != state.lock_text).then_some(text);
     Ok(plan)
 }
 
 /// Lists the files that differ from the rendered tree.
-pub(crate) fn find_differences(
-    request: &Request<'_>,
-    state: &State,
-    epoch: u32,
-) -> Result<Vec<Difference>, WriteError> {
-    let merged = update_lock(request, state, epoch)?;
+pub(crate) fn find_differences(request: &Request<'_>, state: &State) -> Result<Vec<Difference>, WriteError> {
+    let merged = update_lock(request, state, request.epoch)?;
     let obsolete: BTreeSet<&str> = merged.removed.iter().map(|file| file.path.as_str()).collect();
     let mut differences = Vec::new();
     let mut differs = |path: &str, what| {
@@ -147,7 +143,7 @@ pub(crate) fn find_differences(
             differs(&file.path, Staleness::Extra);
         }
     }
-    if state.conflicted.contains(LOCK) || differences.is_empty() && !is_current(state, &merged.lock, epoch) {
+    if state.conflicted.contains(LOCK) || differences.is_empty() && !is_current(state, &merged.lock) {
         let what = if state.lock.is_some() {
             Staleness::Stale
         } else {
@@ -163,13 +159,13 @@ pub(crate) fn find_differences(
 
 /// Whether the lock in the directory needs no writing. That of another version need only name the same contents: an
 /// upgrade that changes no file fails no check.
-fn is_current(state: &State, new: &Lock, epoch: u32) -> bool {
+fn is_current(state: &State, new: &Lock) -> bool {
     fn file_digests(lock: &Lock) -> impl Iterator<Item = (&String, &String)> {
         lock.files.iter().map(|file| (&file.path, &file.sha256))
     }
     match state.sides.as_slice() {
         [old] if old.other_version().is_some() => file_digests(old).eq(file_digests(new)),
-        _ => new.text_with_epoch(epoch) == state.lock_text,
+        _ => new.text() == state.lock_text,
     }
 }
 
@@ -267,6 +263,7 @@ fn update_lock<'a>(request: &Request<'_>, state: &'a State, epoch: u32) -> Resul
         hagen: VERSION.to_owned(),
         blueprint: request.blueprint.to_owned(),
         environment: request.environment.map(str::to_owned),
+        epoch,
         model: String::new(),
         files,
     };

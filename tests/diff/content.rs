@@ -264,9 +264,7 @@ fn every_shipped_file_has_a_rule() {
             unmanaged: false,
             budget: 30,
         };
-        for difference in
-            hagen::diff::compare(&blueprint, &set, &Selection::default(), &state, None, options).differences
-        {
+        for difference in hagen::diff::compare(&blueprint, &set, &Selection::default(), &state, options).differences {
             assert!(
                 difference.risk() <= hagen::diff::Risk::Reload,
                 "{name}: {}",

@@ -13,7 +13,7 @@ fn allowed_imports() -> BTreeMap<&'static str, Option<BTreeSet<&'static str>>> {
         .lines()
         .filter_map(|line| line.strip_prefix("//! | [`").or(line.strip_prefix("//! | `")));
     rows.map(|row| {
-        let name = row.split('`').next().unwrap().trim_start_matches("mod@");
+        let name = row.split('`').next().unwrap();
         let cell = row.trim_end_matches([' ', '|']).rsplit('|').next().unwrap();
         let uses = match cell.trim() {
             "everything" => None,

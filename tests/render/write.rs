@@ -84,25 +84,30 @@ impl Job {
     }
 
     fn request<'a>(&'a self, objects: &'a BTreeMap<String, Vec<hagen::render::Object>>) -> Request<'a> {
-        let all: String = self.files.values().map(|a| a.text.as_str()).collect();
         Request {
             files: &self.files,
             selection: &self.selection,
             blueprint: self.blueprint,
             environment: self.environment,
-            model: digest(all.as_bytes()),
+            epoch: 0,
             objects,
             force: self.force,
         }
     }
 
     fn run(&self, env: &dyn Env, root: &Path) -> std::result::Result<Outcome, WriteError> {
-        write(env, root, &self.request(&BTreeMap::new()))
+        let objects = BTreeMap::new();
+        let (outcome, _) = write(env, root, &self.request(&objects), &|_, _| Vec::new(), |_| Ok(()))?;
+        Ok(outcome)
     }
 
     fn check(&self, env: &dyn Env, root: &Path) -> Vec<(String, Staleness)> {
-        let differences = check(env, root, &self.request(&BTreeMap::new())).unwrap();
-        differences.into_iter().map(|d| (d.path, d.what)).collect()
+        let compared = check(env, root, &self.request(&BTreeMap::new()), &|_, _| Vec::new(), false).unwrap();
+        compared
+            .differences
+            .into_iter()
+            .map(|(d, _)| (d.path, d.what))
+            .collect()
     }
 }
 

@@ -119,17 +119,6 @@ impl Footprint {
     }
 }
 
-/// Warnings about what an environment and another one, or the base, would both write to.
-///
-/// The module `loading` also compares what only the plan shows, such as exports and secrets.
-pub fn between(own: &Loaded, other: &Loaded) -> Vec<Diagnostic> {
-    find_conflicts(
-        (own, &Footprint::new(own, Claims::from_blueprint)),
-        (other, &Footprint::new(other, Claims::from_blueprint)),
-        None,
-    )
-}
-
 /// Compares an environment with the base or an earlier environment, and gives one warning for each kind of resource.
 pub(crate) fn find_conflicts(
     (own, ours): (&Loaded, &Footprint),

@@ -435,13 +435,13 @@ fn write_reports(
     };
     let text = |format: CheckFormat| match format {
         CheckFormat::Human | CheckFormat::Concise | CheckFormat::Json => {
-            report::with_gaps(sections, gaps, format, look, places)
+            report::check_report(sections, gaps, format, look, places)
         }
         CheckFormat::Markdown => paths::for_forge(sections, |sections| {
-            report::comment_with_gaps(sections, &forge_gaps(), places, args.limit)
+            report::check_comment(sections, &forge_gaps(), places, args.limit)
         }),
         _ => paths::for_forge(sections, |sections| {
-            report::with_gaps(sections, &forge_gaps(), format, look, places)
+            report::check_report(sections, &forge_gaps(), format, look, places)
         }),
     };
     for (format, file) in formats {
@@ -451,7 +451,7 @@ fn write_reports(
             None => {
                 output.print_result(&text(*format));
                 if *format == CheckFormat::Concise {
-                    output.note(report::summary_with_gaps(sections, gaps).trim_end());
+                    output.note(report::summary(sections, gaps).trim_end());
                 }
             }
         }

@@ -42,8 +42,11 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         );
     };
     let VerifiedRender { set, selection, .. } = rendering::render_verified(&args.rendering, blueprint)?;
-    let owner = state::TreeOwner::Environment(&blueprint.name, blueprint.environment.as_deref());
-    let (mut state, terraform, mut source_errors) = state::read_all(&args.against, owner);
+    let owner = state::TreeOwner {
+        blueprint: &blueprint.name,
+        environment: blueprint.environment.as_deref(),
+    };
+    let (mut state, mut source_errors) = state::read(&args.against, owner);
     state.set_default_namespace(&blueprint.namespace);
     let mut unreached = Vec::new();
     let mut datastores = InspectedDatastores::default();
@@ -57,7 +60,7 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
     let previous = args
         .previous
         .as_deref()
-        .map(|source| state::tree_of(source, owner))
+        .map(|source| state::read_tree(source, owner))
         .transpose();
     let previous = previous.map_err(|problem| to_failure(&problem))?;
     let options = Options {
@@ -70,10 +73,8 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         &selection,
         DiffSources {
             state: &state,
-            terraform: &terraform,
             datastores,
             previous: previous.as_ref(),
-            omitted: rendering::omitted_parts(&args.rendering, blueprint),
         },
         (options, args.manager()),
         Masks::showing_variables(args.show_variables),
@@ -239,13 +240,13 @@ fn print_diff(args: &Diff, shown: &report::diff::DiffReport<'_>, gates: GateResu
                 output.print_paged(&text)
             }
         }
-        DiffFormat::Json => output.print_result(&report::diff::gated_json(shown, gates)),
+        DiffFormat::Json => output.print_result(&report::diff::json(shown, gates)),
         DiffFormat::Markdown => {
             let shown = report::diff::DiffReport {
                 document: &paths::with_repository_paths(shown.document),
                 ..*shown
             };
-            output.print_result(&report::diff::gated_markdown(&shown, gates, args.limit));
+            output.print_result(&report::diff::markdown(&shown, gates, args.limit));
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::blueprint::Blueprint;
 use crate::cli::Failure;
 use crate::cli::args::Diff;
 use crate::diff::datastores::{DatastoreInspection, InspectedDatastores};
-use crate::diff::{Reach, is_rendered, reach_outside_pods};
+use crate::diff::{Reach, is_rendered, reach};
 use crate::env::{Env as _, Os};
 use crate::render::ArtifactSet;
 use crate::state::datastores::{DatastoreAnswers, DatastoreQueries};
@@ -47,8 +47,7 @@ pub(super) fn query_sources(
             .or_default()
             .push(endpoint.address.clone());
     }
-    let Reach { wanted, mut unreached } =
-        reach_outside_pods(blueprint, set, &kinds, &endpoints).map_err(Failure::new)?;
+    let Reach { wanted, mut unreached } = reach(blueprint, set, &kinds, &endpoints).map_err(Failure::new)?;
     let inspection = DatastoreInspection::new(blueprint, set, &kinds, &endpoints);
     if !kinds.contains(&LiveKind::Kubernetes) {
         unreached.extend_from_slice(&inspection.unreached);
@@ -89,9 +88,7 @@ fn run_queries(
     datastores: &DatastoreQueries,
     manner: QueryOptions,
 ) -> Result<(State, DatastoreAnswers, Vec<SourceError>), Failure> {
-    Ok(crate::state::live::query_with_datastores(
-        manager, wanted, datastores, manner,
-    ))
+    Ok(crate::state::live::query(manager, wanted, datastores, manner))
 }
 
 #[cfg(not(feature = "live"))]

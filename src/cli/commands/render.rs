@@ -16,11 +16,12 @@ use crate::diff::fixed_fields::{self, FixedFieldEdit};
 use crate::diff::moves::RedisMoves;
 use crate::document::NodeKind;
 use crate::env::Os;
+use crate::render::omission::OmittedParts;
 use crate::render::omission::OptionalPart;
 use crate::render::{ArtifactKind, ArtifactSet, FileScope, Selection};
 use crate::report::{self, Format, Section};
 use crate::state::merge;
-use crate::write::{self, Before, EpochWriteError, FormerOutput, LowerEpoch, Request};
+use crate::write::{self, Before, FormerOutput, Refusal, Request};
 
 const README: &str = "README.md";
 
@@ -133,24 +134,22 @@ fn render_tree(
         }
         return stream_objects(blueprint, &set, &selection, output);
     }
-    remove_omitted(args, blueprint, &mut set, output);
+    remove_omitted(args, blueprint, selection.omitted, &mut set, output);
     let root = args.output.clone().unwrap_or_default();
     let request = Request {
         files: &set,
         selection: &selection,
         blueprint: &blueprint.name,
         environment: blueprint.environment.as_deref(),
-        model: String::new(),
+        epoch: blueprint.spec.metadata.epoch,
         objects: &objects,
         force: args.force,
     };
     let history = |paths: &[&str], is_marked: bool| merge::merges(&root, paths, is_marked);
-    let epoch = blueprint.spec.metadata.epoch;
     if args.check {
         // An annotation stands at the first line that differs.
         let with_diffs = args.diff || args.format == FindingsFormat::Github;
-        let mut comparison =
-            write::check_at_epoch(&Os, &root, &request, &history, with_diffs, Some(epoch)).map_err(write_failure)?;
+        let mut comparison = write::check(&Os, &root, &request, &history, with_diffs).map_err(write_failure)?;
         let mut masks = Masks::default();
         for (_, diff) in &mut comparison.differences {
             *diff = masks.patch(diff);
@@ -168,8 +167,7 @@ fn render_tree(
         review_fixed_fields(args, blueprint, &set, &former)?;
         review_moves(args, blueprint, &set, &former, output)
     };
-    let (outcome, before) = write::write_reviewed(&Os, &root, &request, &history, epoch, review)
-        .map_err(|error| epoch_write_failure(error, &root))?;
+    let (outcome, before) = write::write(&Os, &root, &request, &history, review).map_err(write_failure)?;
     if args.format == FindingsFormat::Json {
         let files = serde_json::json!({
             "created": outcome.created,
@@ -194,8 +192,13 @@ fn render_tree(
     Ok(ExitStatus::Ok)
 }
 
-fn remove_omitted(args: &Render, blueprint: &Blueprint, set: &mut ArtifactSet, output: &mut Console) {
-    let omitted = rendering::omitted_parts(&args.rendering, blueprint);
+fn remove_omitted(
+    args: &Render,
+    blueprint: &Blueprint,
+    omitted: OmittedParts,
+    set: &mut ArtifactSet,
+    output: &mut Console,
+) {
     set.retain(|path, artifact| !omitted.covers(artifact.kind, path));
 
     let skips_rules = args.rendering.skip.contains(&SkipValue::Part(OptionalPart::RuleFiles));
@@ -216,7 +219,7 @@ fn review_fixed_fields(
     blueprint: &Blueprint,
     set: &ArtifactSet,
     former: &FormerOutput<'_>,
-) -> Result<(), EpochWriteError> {
+) -> Result<(), Refusal> {
     let is_recovery = former.epoch() != blueprint.spec.metadata.epoch;
     if args.move_nodes || is_recovery {
         return Ok(());
@@ -231,7 +234,7 @@ fn review_fixed_fields(
         after,
         harm,
     } = edit;
-    Err(EpochWriteError::Refused {
+    Err(Refusal {
         why: format!("a running cluster cannot change `{field}` from {before} to {after}\nnote: {harm}"),
         fix: format!(
             "set `{field}: {before}`. If this cluster was never deployed, or already runs with {after}, pass \
@@ -247,7 +250,7 @@ fn review_moves(
     set: &ArtifactSet,
     former: &FormerOutput<'_>,
     output: &mut Console,
-) -> Result<(), EpochWriteError> {
+) -> Result<(), Refusal> {
     let moves = RedisMoves::from_files(blueprint, set, |path| former.replaced_texts(path));
     if moves.is_empty() {
         return Ok(());
@@ -261,7 +264,7 @@ fn review_moves(
         output.print_stderr(&format!("{}\n", report::sanitize_message(&warning)));
         return Ok(());
     }
-    Err(EpochWriteError::Refused {
+    Err(Refusal {
         why: format!("this edit would move Redis nodes\n{nodes}\nnote: {}", moves.harm()),
         fix: format!(
             "{}\nIf these nodes were never deployed, or you will delete their data, pass --move-nodes instead.",
@@ -270,27 +273,20 @@ fn review_moves(
     })
 }
 
-pub(super) fn epoch_write_failure(error: EpochWriteError, root: &Path) -> Failure {
-    match error {
-        EpochWriteError::Write(error) => write_failure(error),
-        EpochWriteError::Refused { why, fix } => {
-            Failure::new(format!("nothing was written to {}: {why}", root.display())).hint(fix)
-        }
-        EpochWriteError::Lower(lower) => {
-            Failure::new(format!("nothing was written: {}", lower.describe(root))).hint(LowerEpoch::FIX)
-        }
-    }
-}
-
 /// Masks the diffs in the error: a manual edit may contain a credential, and this goes into logs.
-fn write_failure(mut error: write::WriteError) -> Failure {
+pub(super) fn write_failure(mut error: write::WriteError) -> Failure {
     if let write::WriteError::Conflicts { conflicts, .. } = &mut error {
         let mut masks = Masks::default();
         conflicts
             .iter_mut()
             .for_each(|conflict| conflict.diff = masks.patch(&conflict.diff));
     }
-    Failure::new(error.to_string())
+    let failure = Failure::new(error.to_string());
+    match error {
+        write::WriteError::Refused { refusal, .. } => failure.hint(refusal.fix),
+        write::WriteError::LowerEpoch { .. } => failure.hint(write::LowerEpoch::FIX),
+        _ => failure,
+    }
 }
 
 /// Says what was written: a line, and with `--verbose` every file.

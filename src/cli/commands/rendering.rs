@@ -39,12 +39,6 @@ pub(super) struct VerifiedRender {
     pub selection: Selection,
 }
 
-/// The parts that [`render_verified`] renders, but that the output directory does not have.
-pub(super) fn omitted_parts(args: &Rendering, blueprint: &Blueprint) -> OmittedParts {
-    let parts = Vec::from_iter(args.skip.iter().filter_map(|value| value.part()));
-    OmittedParts::new(blueprint, &parts)
-}
-
 /// Renders the selection, and fails if verification finds a problem.
 pub(super) fn render_verified(args: &Rendering, blueprint: &Blueprint) -> Result<VerifiedRender, Failure> {
     render_scope(args, blueprint, FileScope::All)
@@ -61,13 +55,14 @@ pub(super) fn render_scope(
         .iter()
         .filter(|region| !is_stopped(region))
         .try_for_each(|region| check_region(blueprint, region))?;
-    let mut engine = templates::load_engine(args.templates.as_deref())?;
-    engine.omitted = omitted_parts(args, blueprint);
-    engine.scope = scope;
+    let engine = templates::load_engine(args.templates.as_deref())?;
+    let omitted_parts = Vec::from_iter(args.skip.iter().filter_map(|value| value.part()));
     let selection = Selection {
         only: args.only.clone(),
         skip: args.skip.iter().filter_map(|value| value.family()).collect(),
         regions: args.region.clone(),
+        scope,
+        omitted: OmittedParts::new(blueprint, &omitted_parts),
     };
     let set = render(blueprint, &engine, &selection).map_err(|errors| templates::render_failure(&errors))?;
     drop(engine);

@@ -21,7 +21,7 @@ use states::StateComparison;
 pub(super) fn compare_sources(
     set: &ArtifactSet,
     selection: &Selection,
-    sources: &[TerraformSource],
+    sources: &[&TerraformSource],
     previous: Option<&Tree>,
 ) -> Result<Comparison, String> {
     let roots = rendered_roots(set)?;

@@ -291,7 +291,7 @@ fn compare_with_dump(blueprint: &Blueprint, set: &ArtifactSet, deployed: &[Value
         unmanaged: false,
         budget: 100,
     };
-    diff::compare(blueprint, set, &Selection::default(), &state, None, options)
+    diff::compare(blueprint, set, &Selection::default(), &state, options)
 }
 
 #[test]

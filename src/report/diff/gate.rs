@@ -10,10 +10,10 @@ use crate::verdict::record::RecordedObjective;
 
 /// The results of the gates other than `--max-risk`. A gate that was not asked for is `None`.
 #[derive(Default, Clone, Copy)]
-pub(crate) struct GateResults<'a> {
-    pub regressions: Option<&'a [Regression]>,
+pub struct GateResults<'a> {
+    pub(crate) regressions: Option<&'a [Regression]>,
     /// The reasons why stores are not ready.
-    pub obstacles: Option<&'a [String]>,
+    pub(crate) obstacles: Option<&'a [String]>,
 }
 
 impl GateResults<'_> {

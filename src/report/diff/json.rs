@@ -126,11 +126,7 @@ pub fn schema() -> Value {
 }
 
 /// For programs.
-pub fn json(diff: &DiffReport<'_>) -> String {
-    gated_json(diff, GateResults::default())
-}
-
-pub(crate) fn gated_json(diff: &DiffReport<'_>, gates: GateResults<'_>) -> String {
+pub fn json(diff: &DiffReport<'_>, gates: GateResults<'_>) -> String {
     let mut report = DiffJson::new(diff.comparison, diff.unread, gates.regressions);
     for (json, difference) in report.differences.iter_mut().zip(&diff.comparison.differences) {
         json.from = diff

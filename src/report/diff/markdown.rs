@@ -8,20 +8,11 @@ use super::groups::{ChangeLayer, GroupingKey, MAX_ROUTINE_LINES, MAX_TIME_ROWS, 
 use super::human::{ChangeStyle, write_changes};
 use super::{DiffReport, GateResults, difference_marker, group_by_key, risk_label, times};
 use crate::diff::{Difference, Risk, TimeChange};
-use crate::report::fit::{self, LIMIT};
+use crate::report::fit;
 use crate::report::markdown::{code_span, escape_html, escape_text};
 
-/// For a pull request, in a size that GitHub takes.
-pub fn markdown(report: &DiffReport<'_>) -> String {
-    markdown_within(report, LIMIT)
-}
-
 /// Formats a pull request comment of at most `limit` bytes.
-pub fn markdown_within(report: &DiffReport<'_>, limit: usize) -> String {
-    gated_markdown(report, GateResults::default(), limit)
-}
-
-pub(crate) fn gated_markdown(report: &DiffReport<'_>, gates: GateResults<'_>, limit: usize) -> String {
+pub(crate) fn markdown(report: &DiffReport<'_>, gates: GateResults<'_>, limit: usize) -> String {
     let mut out = "### hagen diff: ".to_owned();
     if let Some(headline) = gates.headline(report) {
         out += &fit_words(&headline, limit / 5);

@@ -20,13 +20,11 @@ use crate::diff::{ChangeKind, Comparison, Difference, Risk};
 use crate::document::Document;
 
 pub(crate) use brief::brief_text;
-pub(crate) use gate::GateResults;
+pub use gate::GateResults;
 pub use human::human;
-pub(crate) use json::gated_json;
 pub use json::{json, schema};
 pub(crate) use manifests::ManifestReport;
-pub(crate) use markdown::gated_markdown;
-pub use markdown::{markdown, markdown_within};
+pub(crate) use markdown::markdown;
 pub use metrics::metrics;
 
 /// A comparison, with the context needed to print it.

@@ -20,25 +20,15 @@ mod tls;
 use std::collections::BTreeMap;
 
 use super::datastores::{DatastoreAnswers, DatastoreQueries, OpenSlots};
-use super::{Deployed, Dynamic, HAGEN, Layout, Loaded, Node, QueryOptions, SourceError, State, Wanted};
+use super::{Deployed, Dynamic, Layout, Loaded, Node, QueryOptions, SourceError, State, Wanted};
 use crate::kubernetes::api::ClusterApi;
 
 pub use http::push;
 pub(crate) use kubeconfig::context_name;
 
-/// Queries all requested sources: the API servers concurrently, the others in sequence.
-pub fn query(wanted: &Wanted, options: QueryOptions) -> (State, Vec<SourceError>) {
-    query_as(HAGEN, wanted, options)
-}
-
-/// Like `query`, with another field manager for the dry runs.
-pub fn query_as(manager: &str, wanted: &Wanted, options: QueryOptions) -> (State, Vec<SourceError>) {
-    let (state, _, errors) = query_with_datastores(manager, wanted, &DatastoreQueries::default(), options);
-    (state, errors)
-}
-
-/// Like `query_as`, and also asks the running datastores.
-pub(crate) fn query_with_datastores(
+/// Queries all requested sources: the API servers concurrently, the others in sequence. The dry runs use the field
+/// manager `manager`.
+pub(crate) fn query(
     manager: &str,
     wanted: &Wanted,
     datastores: &DatastoreQueries,

@@ -20,12 +20,12 @@ pub(crate) use state::{ResourceAddress, StateResource};
 pub(super) const MAX_BYTES: u64 = 256 << 20;
 
 /// The state or a plan of one root module.
-pub(crate) struct TerraformSource {
+pub struct TerraformSource {
     /// The source, as the user named it.
     pub source: String,
     /// The region or `global`, if the user specified one.
     pub name: Option<String>,
-    pub content: TerraformContent,
+    pub(crate) content: TerraformContent,
 }
 
 /// The managed resources, including those of child modules.

@@ -7,7 +7,7 @@ use hagen::blueprint::load::{self, Loaded};
 use hagen::diagnostics::Level;
 use hagen::diff::{Comparison, Options, Risk, compare};
 use hagen::render::{ArtifactKind, ArtifactSet, Selection};
-use hagen::report::diff::{DiffReport, json};
+use hagen::report::diff::{DiffReport, GateResults, json};
 use hagen::state::{Deployed, Dump, State, Tree};
 use serde::Deserialize;
 use serde_json::Value;
@@ -158,7 +158,6 @@ fn compare_with(loaded: &Loaded, set: &ArtifactSet, state: &State) -> Comparison
         set,
         &Selection::default(),
         state,
-        None,
         options,
     )
 }
@@ -168,12 +167,13 @@ fn report_changes(loaded: &Loaded, comparison: &Comparison) -> Result<Vec<Report
     if !comparison.refused.is_empty() {
         return Err(format!("not compared: {}", comparison.refused.join("; ")));
     }
-    let report = json(&DiffReport {
+    let shown = DiffReport {
         comparison,
         document: &loaded.document,
         max: None,
         unread: &[],
-    });
+    };
+    let report = json(&shown, GateResults::default());
     let report: Value = serde_json::from_str(&report).unwrap();
     let mut changes = Vec::new();
     for difference in report["differences"].as_array().unwrap() {

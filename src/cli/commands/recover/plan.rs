@@ -10,7 +10,7 @@ use crate::blueprint::database_balancer::MAY_BE_PUBLIC;
 use crate::blueprint::load::{Decoded, Loaded};
 use crate::blueprint::version::VERSION;
 use crate::cli::args::{Rendering, recover::Plan as Args};
-use crate::cli::commands::render::epoch_write_failure;
+use crate::cli::commands::render::write_failure;
 use crate::cli::commands::rendering::{self, VerifiedRender, report_invalid};
 use crate::cli::commands::templates;
 use crate::cli::output::Console;
@@ -454,13 +454,12 @@ fn save_plan(
             selection,
             blueprint: &blueprint.name,
             environment,
-            model: String::new(),
+            epoch: blueprint.spec.metadata.epoch,
             objects,
             force: true,
         };
         let tree = root.join(stage.name());
-        write::write_at_epoch(&Os, &tree, &request, &|_, _| Vec::new(), blueprint.spec.metadata.epoch)
-            .map_err(|error| epoch_write_failure(error, &tree))?;
+        write::write(&Os, &tree, &request, &|_, _| Vec::new(), |_| Ok(())).map_err(write_failure)?;
     }
     saved
         .parts

@@ -29,6 +29,7 @@ use crate::recover::live::rehearse::{Rehearsal, RehearsalKind};
 use crate::recover::saved::overlay_paths;
 use crate::render::ArtifactSet;
 use crate::report::sanitize_message;
+use crate::state::datastores::DatastoreQueries;
 use crate::state::{self, HAGEN, LiveKind, QueryOptions};
 
 /// The limit of each request to a live source, as `diff` has it by default.
@@ -266,7 +267,7 @@ fn compare_region(
     let wanted = diff::reach(blueprint, &set, &kinds, &endpoints)
         .map_err(Failure::new)?
         .wanted;
-    let (state, errors) = state::live::query_as(HAGEN, &wanted, QUERY);
+    let (state, _, errors) = state::live::query(HAGEN, &wanted, &DatastoreQueries::default(), QUERY);
     let mut stores = check_stores(blueprint, (&set, &selection), &state, clock::seconds());
     let mut results = Vec::new();
     if survives {
@@ -275,7 +276,7 @@ fn compare_region(
             unmanaged: false,
             budget: 100,
         };
-        let mut comparison = diff::compare(blueprint, &set, &selection, &state, None, options);
+        let mut comparison = diff::compare(blueprint, &set, &selection, &state, options);
         comparison.accept_unrated(&args.accept_unrated);
         comparison.keep_newer_images();
         let unread: Vec<String> = errors
