@@ -24,24 +24,6 @@ const OF_ALL: [&str; 7] = [
 /// hosts.
 const INSIDE: [&str; 3] = ["column", "purpose", "replication"];
 
-/// Read by templates of earlier releases only: whoever copied one still renders with it.
-const EARLIER: [&str; 14] = [
-    "old_subscriber",
-    "own_slot",
-    "failback_name",
-    "listeners",
-    "fellows",
-    "fence",
-    "fenced",
-    "fence_undo",
-    "new_endpoint",
-    "drop_endpoint",
-    "old_slot",
-    "release",
-    "original",
-    "version",
-];
-
 type Words = BTreeSet<String>;
 
 /// Embedded templates are compiled on demand and not linted then, so nothing else would notice a broken one that is
@@ -173,7 +155,7 @@ fn no_template_gets_an_unused_variable() {
             family.insert(next);
         }
         let names: BTreeSet<&String> = family.into_iter().flat_map(|member| &used[member]).collect();
-        let known = |word: &str| OF_ALL.contains(&word) || INSIDE.contains(&word) || EARLIER.contains(&word);
+        let known = |word: &str| OF_ALL.contains(&word) || INSIDE.contains(&word);
         let unread = contexts
             .iter()
             .flatten()

@@ -25,7 +25,6 @@ struct TestRestoreObjects<'a> {
     name: String,
     namespace: &'a str,
     labels: ObjectLabels,
-    original: String,
     object_store: String,
     copy: String,
     cron_job: String,
@@ -91,7 +90,6 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     let objects = TestRestoreObjects {
         namespace: &blueprint.namespace,
         labels: site.labels(JOB),
-        original: cluster.object(),
         object_store: site.merged.object_store(),
         cron_job: blueprint.test_restore_name(&cluster.name),
         schedule: cron::to_portable(schedule.as_str()),
@@ -131,7 +129,7 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     let restored = RestoredCluster {
         name: objects.copy,
         namespace: objects.namespace,
-        original: objects.original,
+        original: cluster.object(),
         member: cluster::passive_member(site),
         database: &cluster.database,
         owner: &cluster.user,

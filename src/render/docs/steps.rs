@@ -14,8 +14,6 @@ pub(super) struct KubernetesSteps {
     switch: bool,
     commands: Vec<String>,
     waits: Vec<Wait>,
-    /// The command that applies one service, with `NAME` as a placeholder.
-    one: Option<String>,
     postgres: Vec<MemberUpdateSteps>,
     redis: Vec<String>,
     /// The same for each standalone Redis that the apply does not restart.
@@ -52,11 +50,6 @@ struct Wait {
 struct MemberUpdateSteps {
     name: String,
     roll: String,
-    /// This and the next three are the manual steps, which copies of earlier templates print.
-    behind: String,
-    list: String,
-    delete: String,
-    switchover: String,
     page: String,
 }
 
@@ -70,11 +63,6 @@ pub(super) struct PromotionSteps {
     page: String,
     /// Whether it runs on Kubernetes.
     on_kubernetes: bool,
-    /// The host name that the services of all regions write to, and what it leads to afterwards.
-    old_endpoint: Option<String>,
-    new_endpoint: Option<String>,
-    /// Whether it is backed up.
-    backup: bool,
     /// The Redis clusters of both regions whose keys stay behind.
     left_behind: Vec<String>,
     /// Those of `left_behind` that contain sessions.
@@ -309,26 +297,9 @@ impl RegionCommands<'_> {
     }
 
     fn update_steps(&self, cluster: &Postgres) -> MemberUpdateSteps {
-        let selector = format!("{}={},{}=database", names::INSTANCE, cluster.object(), names::COMPONENT);
-        let inside = self.namespaced_kubectl();
-        // Prefer the script that pauses the pool: a plain switchover would make it reject clients.
-        let script = format!("{}/patroni/{}/switchover.sh", self.region.name, cluster.name);
-        let held = self
-            .jobs
-            .iter()
-            .any(|job| job.path == script)
-            .then(|| format!("./{script}"));
         MemberUpdateSteps {
             name: cluster.name.clone(),
             roll: format!("./{}/patroni/{}/roll.sh", self.region.name, cluster.name),
-            behind: format!(
-                "{inside} get statefulset/{} --output=jsonpath='{{.status.updateRevision}}' && {inside} get pods \
-                 --selector={selector} --label-columns=controller-revision-hash",
-                cluster.object()
-            ),
-            list: self.patronictl(cluster, false, "list"),
-            delete: format!("{inside} delete pod {}-NUMBER", cluster.object()),
-            switchover: held.unwrap_or_else(|| self.patronictl(cluster, true, "switchover")),
             page: format!("{}/patroni/{}/README.md", self.region.name, cluster.name),
         }
     }
@@ -345,7 +316,6 @@ pub(super) fn kubernetes_steps(plan: &Plan<'_>, region_plan: &RegionPlan<'_>, jo
     };
     let others = plan.regions.iter().filter(|other| other.on_kubernetes).count();
     let all = format!("-k {}/kubernetes", region.name);
-    let services = !region_plan.clients.is_empty();
     KubernetesSteps {
         switch: region.spec.kube_context.is_none() && others > 1,
         commands: vec![
@@ -360,8 +330,6 @@ pub(super) fn kubernetes_steps(plan: &Plan<'_>, region_plan: &RegionPlan<'_>, jo
             ),
         ],
         waits: commands.wait_steps(region_plan),
-        one: services
-            .then(|| commands.apply_command(&format!(" --validate=strict -f {}/kubernetes/NAME.yaml", region.name))),
         postgres: commands
             .postgres_clusters()
             .map(|cluster| commands.update_steps(cluster))
@@ -422,9 +390,6 @@ pub(super) fn promotion_steps(blueprint: &Blueprint) -> Vec<PromotionSteps> {
                     }
                 },
                 on_kubernetes: cluster.on_kubernetes(),
-                old_endpoint: cluster.endpoint(&primary.name),
-                new_endpoint: cluster.endpoint(&region.name),
-                backup: cluster.spec.backup.is_some(),
                 left_behind,
                 lost_sessions,
                 lost_queues,

@@ -65,8 +65,6 @@ struct ExportsReadme<'a> {
     secrets: Vec<ExportSecretRow>,
     kubernetes: bool,
     region: &'a str,
-    /// The major version of PostgreSQL that can dump every database.
-    version: u32,
     gateway: bool,
     roles: bool,
     dumps: bool,
@@ -141,7 +139,6 @@ impl<'a> ExportsReadme<'a> {
             secrets: secrets.into_iter().map(secret).collect(),
             kubernetes: exports::in_pods(blueprint),
             region: &blueprint.primary().name,
-            version: exports::dump_version(all),
             gateway: script::pushgateway_address(blueprint).is_some(),
             roles: all.iter().any(|export| export.role_destination(blueprint).is_some()),
             dumps: dumped().next().is_some(),

@@ -9,7 +9,7 @@ use super::common::{self, ObjectIdentity, ObjectLabels};
 use super::file::push_manifest;
 use super::mesh::{self, Proxy};
 use super::rate_limits;
-use super::traffic::{self, NetworkRule};
+use super::traffic::{self, NetworkRule, RulesComment};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, raw};
 use crate::path;
@@ -221,18 +221,13 @@ struct EdgeContext {
 #[derive(Clone, Serialize)]
 struct RouteHost {
     host: String,
-    /// Read by templates of earlier releases, which gave each host a listener of its own.
-    listener: String,
 }
 
 fn route_hosts(blueprint: &Blueprint, region: &Region, public: &PublicService<'_>) -> Vec<RouteHost> {
     public
         .host_names(blueprint, region)
         .into_iter()
-        .map(|host| RouteHost {
-            listener: listener_name(&host),
-            host,
-        })
+        .map(|host| RouteHost { host })
         .collect()
 }
 
@@ -284,11 +279,6 @@ fn edge_context(blueprint: &Blueprint, region: &Region, public: &[PublicService<
     }
 }
 
-/// The listener that a host had in earlier releases.
-fn listener_name(host: &str) -> String {
-    format!("https-{host}")
-}
-
 #[derive(Serialize)]
 struct GatewayContext {
     edge: EdgeContext,
@@ -296,9 +286,6 @@ struct GatewayContext {
     class: String,
     /// Annotations of the Service that Istio makes of the Gateway.
     annotations: ObjectLabels,
-    /// Read by templates of earlier releases. One listener now takes in all hosts of the certificate: a browser uses
-    /// one connection for all of them, and a listener that knows one host answers 404 for the others (F-IS-10).
-    listeners: Vec<GatewayListener>,
     /// Options for the proxy that Istio deploys for the Gateway.
     proxy: Option<Proxy>,
     /// The NetworkPolicy of proxies in this namespace.
@@ -313,17 +300,10 @@ struct GatewayContext {
 }
 
 #[derive(Serialize)]
-struct GatewayListener {
-    name: String,
-    host: String,
-}
-
-#[derive(Serialize)]
 struct GatewayPolicy {
     object: String,
     selector: ObjectLabels,
-    /// All backends in one rule. Only templates of earlier releases read its peers and ports.
-    targets: NetworkRule,
+    targets: RulesComment,
     backends: Vec<NetworkRule>,
     istio: bool,
     monitoring: Value,
@@ -335,39 +315,23 @@ fn gateway_context(blueprint: &Blueprint, region: &Region, public: &[PublicServi
     let istio = settings.is_istio();
     let is_local = has_local_proxies(blueprint);
     let labels = common::base_labels(blueprint, region);
-    let pods = public.iter().map(|p| {
-        common::pod_peer(&common::pod_selector(
-            blueprint,
-            ObjectIdentity::service(&p.service.name),
-        ))
-    });
-    let ports = public
-        .iter()
-        .flat_map(|p| traffic::wire_ports(blueprint, p.service.spec.port));
     let backends = public.iter().map(|p| (p.service, vec![p.service.spec.port]));
-    let policy = NetworkRule::new("the public services", pods.collect(), ports)
-        .filter(|_| is_local)
-        .map(|targets| GatewayPolicy {
-            object: mesh::proxy_object(settings.name.as_str()),
-            selector: mesh::proxy_selector(settings.name.as_str()),
-            backends: traffic::backend_rules(blueprint, &targets.why, backends),
-            targets,
-            istio,
-            monitoring: serde_json::json!([common::monitoring_peer(blueprint)]),
-        });
+    let targets = RulesComment {
+        why: "the public services",
+    };
+    let policy = (is_local && !public.is_empty()).then(|| GatewayPolicy {
+        object: mesh::proxy_object(settings.name.as_str()),
+        selector: mesh::proxy_selector(settings.name.as_str()),
+        backends: traffic::backend_rules(blueprint, targets.why, backends),
+        targets,
+        istio,
+        monitoring: serde_json::json!([common::monitoring_peer(blueprint)]),
+    });
     let interval = blueprint.spec.prometheus().map(|m| m.interval.go()).unwrap_or_default();
     let rate_limits = rate_limits::envoy_patches(&blueprint.namespace, public);
     let is_limited = !rate_limits.is_empty();
     GatewayContext {
         rate_limits,
-        listeners: edge
-            .hosts
-            .iter()
-            .map(|host| GatewayListener {
-                name: listener_name(host),
-                host: host.clone(),
-            })
-            .collect(),
         gateway: settings.name.to_string(),
         class: settings.class.to_string(),
         annotations: if istio {

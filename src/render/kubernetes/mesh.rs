@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::common::{self, ObjectIdentity, ObjectLabels};
 use super::file::push_manifest;
-use super::traffic::{HBONE, NetworkRule, backend_rules};
+use super::traffic::{HBONE, NetworkRule, RulesComment, backend_rules};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, ItemRef, Need, Region, Service, names, raw};
 use crate::path;
@@ -40,9 +40,6 @@ pub(super) struct MeshObjects {
     /// Whether a waypoint applies the route: then it is one of the Gateway API (F-IS-09).
     waypoint: bool,
     connect_timeout: String,
-    /// Always `None`; templates of earlier releases read it. A limit here would apply to all callers together,
-    /// including external ones (F-IS-08), so a bulkhead is passed to its caller instead.
-    concurrent: Option<u32>,
     outliers: Option<Outliers>,
     /// Whether the proxies may prefer their own zone, as they do by default with outlier detection (F-IS-11).
     prefers_same_zone: bool,
@@ -130,7 +127,6 @@ pub(super) fn mesh_objects(blueprint: &Blueprint, region: &Region, service: &Ser
         ),
         waypoint: is_ambient(blueprint),
         connect_timeout: "2s".to_owned(),
-        concurrent: None,
         outliers: outlier_detection(
             region,
             service,
@@ -252,8 +248,7 @@ struct WaypointContext {
     gateway_labels: ObjectLabels,
     proxy: Proxy,
     callers: NetworkRule,
-    /// All backends in one rule. Only templates of earlier releases read its peers and ports.
-    targets: NetworkRule,
+    targets: RulesComment,
     backends: Vec<NetworkRule>,
     monitor: Option<MonitorContext>,
 }
@@ -346,30 +341,17 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         .flat_map(|service| callers_of(service))
         .map(|(caller, _)| caller.name.as_str())
         .collect();
-    let pods = |names: &mut dyn Iterator<Item = &str>| -> Vec<Value> {
-        names
-            .map(|name| common::pod_peer(&common::pod_selector(blueprint, ObjectIdentity::service(name))))
-            .collect()
-    };
-    let callers = NetworkRule::new(
-        "the services that call others",
-        pods(&mut caller_names.iter().copied()),
-        [HBONE],
-    );
-    let ports = reached
-        .iter()
-        .flat_map(|service| service.exposed_ports())
-        .chain([HBONE]);
-    let targets = NetworkRule::new(
-        "the services that are called",
-        pods(&mut reached.iter().map(|s| s.name.as_str())),
-        ports,
-    );
+    let caller_pods = caller_names
+        .into_iter()
+        .map(|name| common::pod_peer(&common::pod_selector(blueprint, ObjectIdentity::service(name))));
+    let callers = NetworkRule::new("the services that call others", caller_pods.collect(), [HBONE]);
     let Some(callers) = callers else { return };
-    let Some(targets) = targets else { return };
+    let targets = RulesComment {
+        why: "the services that are called",
+    };
     let backends = backend_rules(
         blueprint,
-        &targets.why,
+        targets.why,
         reached.iter().map(|service| (*service, service.exposed_ports())),
     );
     let labels = common::base_labels(blueprint, region);

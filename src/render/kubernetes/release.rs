@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-use super::common::ObjectLabels;
 use super::{connections, job, workload};
 use crate::blueprint::raw::WorkloadKind;
 use crate::blueprint::{Blueprint, PostgresRuntime, names};
@@ -14,13 +13,6 @@ use crate::render::{ArtifactKind, File, Jobs, gitops};
 
 /// Seconds that the prerequisites get to become ready. On a first installation they need volumes and images.
 const START_TIMEOUT: u64 = 900;
-
-/// Templates of 0.2.0 read this. `gitops` adds the phase to whatever they render.
-#[derive(Serialize)]
-pub(super) struct Release {
-    pub(super) labels: ObjectLabels,
-    pub(super) annotations: ObjectLabels,
-}
 
 /// The path of the region's script, if it has one.
 pub(in crate::render) fn script_path(region_plan: &RegionPlan<'_>) -> Option<String> {

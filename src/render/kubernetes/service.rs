@@ -13,7 +13,6 @@ use super::job::{self, JobContext};
 use super::mesh::{self, MeshObjects};
 use super::mounts;
 use super::network::{self, ServiceNetworkPolicy};
-use super::release::Release;
 use super::workload::{self, DeploymentContext};
 use crate::blueprint::{Blueprint, Region, Service, raw};
 use crate::path;
@@ -42,7 +41,6 @@ struct ServiceFileContext {
     job: Option<JobContext>,
     /// The objects of an adopted workload, in place of all others.
     adopted: Vec<AdoptedObject>,
-    release: Release,
     files: Option<FilesConfigMap>,
     composed: Option<ComposedSecret>,
     /// The port of the Service; 0 if there is none.
@@ -125,10 +123,6 @@ fn build_context(blueprint: &Blueprint, region: &Region, client: &ServiceClient<
     let labels = common::object_labels(blueprint, region, identity);
     let settings: ConnectionSettings = connections::build_settings(blueprint, region, client);
     let workload = workload::deployment_context(blueprint, region, client, &settings);
-    let release = Release {
-        labels: labels.clone(),
-        annotations: ObjectLabels::new(),
-    };
     let kept = spec.adopted.as_ref().map(|rest| AdoptedWorkload {
         blueprint,
         region,
@@ -162,7 +156,6 @@ fn build_context(blueprint: &Blueprint, region: &Region, client: &ServiceClient<
             .then(|| job::job_context(blueprint, region, service, &workload)),
         workload,
         adopted,
-        release,
         files: (!spec.files.is_empty()).then(|| FilesConfigMap {
             name: mounts::files_object(service),
             data: mounts::files_data(service),

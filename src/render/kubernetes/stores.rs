@@ -101,7 +101,7 @@ pub(crate) fn balancer_annotations(region: &Region, endpoint: &str) -> BTreeMap<
 }
 
 /// Lays `databaseLoadBalancer` over a Service of the file that was pushed last. As a patch, the restriction also applies
-/// with a user's copy of an older template.
+/// if the user overrides the template.
 pub(crate) fn restrict_balancer(blueprint: &Blueprint, region: &Region, service: &str, jobs: &mut Jobs<'_>) {
     if let Some(settings) = blueprint.database_balancer(&region.name) {
         jobs.patch("Service", Some(service), settings.service_fields());

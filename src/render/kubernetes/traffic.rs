@@ -19,6 +19,12 @@ pub(super) struct NetworkRule {
     pub(super) ports: Vec<Value>,
 }
 
+/// The comment above the rules that [`backend_rules`] returns.
+#[derive(Serialize)]
+pub(super) struct RulesComment {
+    pub why: &'static str,
+}
+
 impl NetworkRule {
     /// A rule; none without peers or ports, since an empty list would mean everybody.
     pub(super) fn new(why: impl Into<String>, peers: Vec<Value>, ports: impl IntoIterator<Item = u16>) -> Option<Self> {

@@ -36,7 +36,7 @@ struct MachineSteps<'a> {
 struct InstallStep {
     id: String,
     calls: Vec<ScriptCall>,
-    /// These are apart from `calls`, because a user's copy of the templates of 0.5.0 lacks their functions.
+    /// The calls that change a running server's settings. They follow `calls`.
     settings_calls: Vec<ScriptCall>,
 }
 
@@ -56,7 +56,7 @@ impl InstallStep {
         }
 
         self.settings_calls.push(call);
-        // With such a copy the step would be empty, which is a syntax error.
+        // An override may leave the settings out, and an empty step is a syntax error.
         if self.calls.is_empty() {
             self.calls.push(script_call::<&str>(":", []));
         }

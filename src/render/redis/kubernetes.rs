@@ -165,7 +165,6 @@ struct PodScript {
     scripts: &'static str,
     context: Option<String>,
     namespace: String,
-    failback_name: String,
     sentinel_port: u16,
     handover_wait: u64,
     /// The seconds for which a replica stays ready without a link to its primary.
@@ -305,7 +304,6 @@ fn pod_script(site: &RedisSite<'_>, script: RedisScript) -> PodScript {
         scripts: SCRIPTS_DIR,
         context: site.region.spec.kube_context.clone(),
         namespace: site.blueprint.namespace.clone(),
-        failback_name: names::redis_failback(&redis.name),
         sentinel_port: redis.spec.ports.sentinel,
         handover_wait: HANDOVER_WAIT,
         // For ten timeouts, both a cluster and the sentinels still promote it (F-RD-23).

@@ -27,6 +27,7 @@ pub(super) struct RedisLayout {
     pub(super) survives: bool,
     /// The explanation if `survives` is false.
     pub(super) weakness: Option<String>,
+    /// No template reads this. It is part of the digest in the bootstrap Job's name, and a new name runs that Job again.
     pub(super) zones: usize,
 }
 

@@ -18,7 +18,7 @@ pub(super) struct RedisAclContext {
     users_new: String,
     secrets: &'static str,
     secrets_new: String,
-    /// `app` comes first. `default` is not listed, because copies of older templates write its line themselves.
+    /// `app` comes first. `default` is not listed, because the template writes its line.
     logins: Vec<AclUser>,
     app_rules: String,
     /// One server has no replica, and so no password for replication.

@@ -121,7 +121,6 @@ struct SupabaseDatabaseView<'a> {
     /// The script of its dumps.
     script: Option<String>,
     restore: Vec<String>,
-    dump_variable: Option<String>,
     switches: Vec<&'a str>,
     /// The secrets that hold its address or password.
     secrets: Vec<DatabaseSecret>,
@@ -292,9 +291,6 @@ fn database_view<'a>(
         point_in_time: cluster.spec.point_in_time.map(|time| time.to_string()),
         script: dump.map(ScheduledExport::script_path),
         restore: dump.map(|export| restore_lines(export, "REGION")).unwrap_or_default(),
-        dump_variable: dump
-            .and_then(|export| export.reads.first())
-            .map(|(secret, _)| hosted::secret_variable(secret)),
         switches: during.map(|(name, _)| name.as_str()).collect(),
         secrets: secrets.into_iter().collect(),
     }

@@ -60,7 +60,7 @@ pub(super) fn patroni_yml_digest(site: &PatroniPodSite<'_>) -> String {
     config_digest(&patroni::patroni_yml(site))
 }
 
-/// Edits the rendered text, so that a user's copy of an earlier template gets the annotation too.
+/// Edits the rendered text, so that the user's own template gets the annotation too.
 fn annotate_kind(jobs: &mut Jobs<'_>, kind: &str, digest: &str) {
     jobs.edit_last(|text| {
         let mut annotated = String::new();

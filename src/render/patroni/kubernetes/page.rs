@@ -40,7 +40,7 @@ struct PatroniPodsPage {
     sync_word: Option<&'static str>,
     sync_rule: &'static str,
     candidate_word: &'static str,
-    alerts: Vec<AlertSectionRow>,
+    alerts: Vec<AlertLink>,
     rpo: Option<RpoSetting>,
     scenarios: Vec<DataLossRow>,
     loss: String,
@@ -76,19 +76,9 @@ struct PatroniPodsPage {
     standbys: Vec<String>,
     /// The standby regions with the slots that they read by.
     followed: Vec<RegionSlot>,
-    /// The other standby regions: after a promotion they read from this one.
-    fellows: Vec<RegionSlot>,
     subscribers: Vec<RegionSlot>,
-    old_subscriber: String,
-    old_slot: String,
-    own_slot: String,
     old_list: String,
-    fence: String,
-    fenced: String,
-    fence_undo: String,
     old_endpoint: Option<String>,
-    new_endpoint: Option<String>,
-    drop_endpoint: String,
 }
 
 /// A region that reads from this one.
@@ -99,10 +89,8 @@ struct RegionSlot {
 }
 
 #[derive(Serialize)]
-struct AlertSectionRow {
+struct AlertLink {
     name: &'static str,
-    /// Only copies of earlier templates read this: they have these sections.
-    section: String,
 }
 
 /// A target, and the field of the blueprint that it is written for.
@@ -172,54 +160,6 @@ fn describe_data_loss(site: &PatroniPodSite<'_>) -> String {
 /// Without it, `kubectl` waits about four minutes for a lost region.
 const REQUEST_TIMEOUT_FLAG: &str = "--request-timeout=10s";
 
-/// Like `alert_section`, but cross-region alerts depend on the region's role.
-fn regional_alert_section(site: &PatroniPodSite<'_>, alert: &str) -> String {
-    let reader = |region: &String| match site.blueprint.region(region).and_then(|r| site.cluster.role(r)) {
-        Some(PostgresRole::Subscriber) => format!("{region} subscribes"),
-        _ => format!("{region} stands by"),
-    };
-    match (alert, site.role) {
-        ("StandbyRegionCutOff" | "RegionMonitoringDown", PostgresRole::Standby) => {
-            format!("Nothing comes from {}", site.cluster.primary_region)
-        }
-        ("RegionMonitoringDown", _) => "Subscribe".to_owned(),
-        ("CrossRegionReplicationLag", _) => {
-            let to = site.cluster.spec.cross_region.iter().flat_map(|cross| &cross.to);
-            to.map(reader).collect::<Vec<_>>().join(", ")
-        }
-        _ => alert_section(alert).to_owned(),
-    }
-}
-
-/// The section of the page that tells what to do about an alert.
-fn alert_section(alert: &str) -> &'static str {
-    match alert {
-        "PostgresLeaderMissing" | "PostgresWriterCount" | "HaproxyPrimaryMissing" | "PatroniFailsafeActive" => {
-            "No leader"
-        }
-        "PatroniPaused" => "Look first",
-        "PostgresFailoverHappened" => "What may be lost",
-        "PostgresArchiveFailing"
-        | "PostgresArchiveStopped"
-        | "PostgresBackupRepositoryBad"
-        | "PostgresFullBackupOverdue"
-        | "PostgresDifferentialBackupOverdue"
-        | "PostgresIncrementalBackupOverdue"
-        | "BackupRepositoryStale"
-        | "RestoreTooSlow"
-        | "RestoreVerificationOverdue" => "Backups and the archive",
-        "PgbouncerClientsWait"
-        | "PgbouncerDown"
-        | "PgbouncerMissing"
-        | "PgbouncerPoolSaturated"
-        | "PostgresConnectionsHigh" => "Connections",
-        "StoreCertificateExpiresSoon" | "StoreCertificateUnknown" => "New passwords and certificates",
-        "StoreDiskFilling" | "StoreDiskNearlyFull" | "StoreDiskUnknown" => "A volume fills",
-        name if name.starts_with("Etcd") => "No leader, etcd",
-        _ => "A member is lost or behind",
-    }
-}
-
 fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
     let cluster = site.cluster;
     let spec = &site.cluster.spec;
@@ -238,7 +178,6 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
     );
     let old = site.blueprint.region(&cluster.primary_region).unwrap_or(region);
     let old_k = platform::namespaced_kubectl(site.blueprint, old);
-    let old_members = cluster.member_count(old);
     let cross = spec
         .cross_region
         .as_ref()
@@ -280,10 +219,7 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
         candidate_word: sync_word.unwrap_or("Replica"),
         alerts: postgres_alert_names(site.blueprint, region, &cluster.name)
             .into_iter()
-            .map(|name| AlertSectionRow {
-                name,
-                section: regional_alert_section(site, name),
-            })
+            .map(|name| AlertLink { name })
             .collect(),
         rpo: cluster.targets.rpo.map(|rpo| RpoSetting {
             value: rpo.to_string(),
@@ -324,32 +260,17 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
         primary_region: cluster.primary_region.clone(),
         standbys: others(PostgresRole::Standby).collect(),
         followed: others(PostgresRole::Standby).map(standby_region_slot).collect(),
-        fellows: other_standbys(site),
         subscribers: others(PostgresRole::Subscriber)
             .map(|region| RegionSlot {
                 slot: names::subscriber_slot(&region),
                 region,
             })
             .collect(),
-        old_subscriber: names::subscriber_slot(&cluster.primary_region),
-        old_slot: names::standby_slot(&cluster.primary_region),
-        own_slot: names::standby_slot(&region.name),
         old_list: format!(
             "{old_k} exec {} --container=patroni {REQUEST_TIMEOUT_FLAG} -- patronictl list",
             names::pod(object, 0)
         ),
-        fence: format!("{old_k} scale statefulset/{object} --replicas=0 {REQUEST_TIMEOUT_FLAG}"),
-        fenced: format!(
-            "{old_k} wait --for=delete pod --selector={} --timeout=10m",
-            selector(PatroniPart::Database)
-        ),
-        fence_undo: format!("{old_k} scale statefulset/{object} --replicas={old_members}"),
         old_endpoint: cluster.endpoint(&cluster.primary_region),
-        new_endpoint: cluster.endpoint(&region.name),
-        drop_endpoint: format!(
-            "{old_k} delete service/{} {REQUEST_TIMEOUT_FLAG}",
-            names::postgres_endpoint(&cluster.name)
-        ),
         object: object.clone(),
     }
 }
@@ -359,16 +280,6 @@ fn standby_region_slot(region: String) -> RegionSlot {
         slot: names::standby_slot(&region),
         region,
     }
-}
-
-fn other_standbys(site: &PatroniPodSite<'_>) -> Vec<RegionSlot> {
-    let others = site
-        .blueprint
-        .regions
-        .iter()
-        .filter(|other| other.name != site.region.name);
-    let standbys = others.filter(|other| site.cluster.role(other) == Some(PostgresRole::Standby));
-    standbys.map(|other| standby_region_slot(other.name.clone())).collect()
 }
 
 /// The scenarios whose RPO differs from the cluster's.
@@ -457,16 +368,4 @@ fn clear_dcs_command(site: &PatroniPodSite<'_>) -> String {
         .into_iter()
         .map(|key| format!("configmap/{key}"));
     format!("k delete {} --ignore-not-found", keys.collect::<Vec<_>>().join(" "))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::alert_section;
-
-    #[test]
-    fn an_alert_leads_to_the_section_that_is_about_it() {
-        assert_eq!(alert_section("PostgresLeaderMissing"), "No leader");
-        assert_eq!(alert_section("EtcdQuorumLost"), "No leader, etcd");
-        assert_eq!(alert_section("PostgresSlotInactive"), "A member is lost or behind");
-    }
 }
