@@ -2,15 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Procedure;
 use super::builder::ProcedureBuilder;
 use super::site::SiteRole;
-use super::step::{RecoveryStep, StepAction};
 use super::step_id::{StepId, StepKind};
-use crate::blueprint::{Postgres, PostgresRuntime, names};
+use crate::blueprint::{Postgres, PostgresRuntime};
 
 /// The steps after which another server takes a database's writes.
-const CHANGING_STEPS: [StepKind; 5] = [
+pub(crate) const CHANGING_STEPS: [StepKind; 5] = [
     StepKind::RestoreReplace,
     StepKind::MigrateSwitch,
     StepKind::RollbackSource,
@@ -81,42 +79,4 @@ fn server_object(cluster: &Postgres) -> Option<ServerObject> {
         PostgresRuntime::Patroni if cluster.on_kubernetes() => Some(ServerObject::StatefulSet(cluster.object())),
         PostgresRuntime::Patroni | PostgresRuntime::External => None,
     }
-}
-
-/// Derives the list for a restore or a migration that 0.5.0 or earlier has planned. The plans for regions of those
-/// releases do not name their only database, so their list stays empty.
-pub(crate) fn derive_from_steps(procedure: &Procedure) -> Vec<ChangedDatabase> {
-    let intent = &procedure.intent;
-    let restored = intent.restore.as_ref().map(|target| &target.cluster);
-    let Some(name) = restored.or(intent.migrate.as_ref()) else {
-        return Vec::new();
-    };
-    let Some(step) = CHANGING_STEPS.into_iter().find_map(|kind| procedure.step_of_kind(kind)) else {
-        return Vec::new();
-    };
-    vec![ChangedDatabase {
-        name: name.clone(),
-        step: step.id.clone(),
-        object: derive_restored_object(procedure),
-    }]
-}
-
-/// The step `restore.objects` selects the database's objects by its name. It follows the replacement under
-/// CloudNativePG, and precedes it under Patroni.
-fn derive_restored_object(procedure: &Procedure) -> Option<ServerObject> {
-    let position = |kind| procedure.steps.iter().position(|step| step.id.kind() == Some(kind));
-    let objects = position(StepKind::RestoreObjects)?;
-    let name = selected_instance(&procedure.steps[objects])?.to_owned();
-    if position(StepKind::RestoreReplace)? < objects {
-        Some(ServerObject::Cluster(name))
-    } else {
-        Some(ServerObject::StatefulSet(name))
-    }
-}
-
-fn selected_instance(step: &RecoveryStep) -> Option<&str> {
-    let flag = format!("--selector={}=", names::INSTANCE);
-    let call = step.actions.iter().find_map(StepAction::call)?;
-    let labels = call.words.iter().find_map(|word| word.strip_prefix(&flag))?;
-    labels.split(',').next()
 }

@@ -4,15 +4,12 @@ use serde::{Deserialize, Serialize};
 
 use super::Procedure;
 use super::builder::ProcedureBuilder;
-use super::call::{CommandCall, Expect, Members, StepCheck};
+use super::call::CommandCall;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, RecoveryStep, StepAction};
 use super::step_id::{StepId, StepKind};
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::{Postgres, PostgresRole};
-
-/// The position of the context in a command of [`RecoverySite::kubectl`].
-const CONTEXT: usize = 2;
 
 /// A PostgreSQL cluster that has pods in the lost region.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -106,46 +103,4 @@ pub(super) fn list_databases(builder: &ProcedureBuilder<'_>) -> Vec<WatchedDatab
         })
     };
     blueprint.postgres_on_kubernetes().filter_map(watch).collect()
-}
-
-/// Derives the list for a plan of format 1, which has the same commands among the checks of its promotions.
-pub(crate) fn derive_from_checks(procedure: &Procedure) -> Vec<WatchedDatabase> {
-    let copy = |check: &StepCheck| {
-        let site = procedure
-            .sites
-            .iter()
-            .find(|site| check.ask.words.get(CONTEXT) == Some(&site.context))?;
-        Some(DatabaseCopy {
-            region: site.region.clone(),
-            members: check.ask.clone(),
-        })
-    };
-    let watch = |fence: &RecoveryStep| {
-        let promotion = procedure.step(&fence.id.with_kind(StepKind::PgPromote));
-        let checks = || promotion.iter().flat_map(|step| &step.before);
-        let host = checks().find_map(|check| match &check.expect {
-            Expect::Members(Members::CutOff(host)) => Some(host.clone()),
-            _ => None,
-        });
-        let standbys = checks().filter(|check| matches!(check.expect, Expect::Members(Members::StandBy(_))));
-        WatchedDatabase {
-            name: fence
-                .id
-                .qualifier()
-                .map_or_else(|| "PostgreSQL".to_owned(), |name| format!("PostgreSQL {name}")),
-            fence: fence.id.clone(),
-            old_members: None,
-            old_host: host.unwrap_or_default(),
-            primary: None,
-            standbys: standbys.filter_map(copy).collect(),
-            rpo: procedure.rpo,
-            archive_delay: None,
-        }
-    };
-    procedure
-        .steps
-        .iter()
-        .filter(|step| step.id.kind() == Some(StepKind::FenceTry))
-        .map(watch)
-        .collect()
 }

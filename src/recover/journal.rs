@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "live")]
-use super::approved::{ApprovalItem, reword_stored};
+use super::approved::ApprovalItem;
 use super::saved::SavedPlan;
+#[cfg(feature = "live")]
+use super::saved::upgrade::reword_stored;
 use crate::procedure::guided::GuidedScript;
 use crate::procedure::step::{Mark, Phase, RecoveryStep};
 use crate::procedure::step_id::StepKind;

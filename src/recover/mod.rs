@@ -3,6 +3,7 @@
 //! The live system is the source of truth: a step whose postconditions hold is done, whoever did it. The journal keeps
 //! only what cannot be queried again: decisions, times and observed values.
 
+#[cfg(feature = "live")]
 pub(crate) mod approved;
 pub(crate) mod archive;
 pub(crate) mod changes;

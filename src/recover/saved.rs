@@ -1,14 +1,15 @@
 //! `plan.json`: the steps of a recovery, with the digests that tell when they are stale.
 
+pub(super) mod upgrade;
+
 use std::collections::BTreeMap;
 
 use anyhow::bail;
 use serde::{Deserialize, Serialize};
 
-use super::approved::reword_stored;
 use crate::blueprint::version::VERSION;
+use crate::procedure::Procedure;
 use crate::procedure::intent::RecoveryStage;
-use crate::procedure::{Procedure, changed, guided, watched};
 use crate::write::digest;
 
 /// The name of the file.
@@ -61,23 +62,7 @@ impl SavedPlan {
             );
         }
         let mut saved: Self = serde_json::from_value(value)?;
-        if saved.format == 1 {
-            saved.procedure.databases = watched::derive_from_checks(&saved.procedure);
-        }
-        if saved.procedure.changed.is_empty() {
-            saved.procedure.changed = changed::derive_from_steps(&saved.procedure);
-        }
-        guided::migrate::guard_earlier_plan(&mut saved.procedure.steps);
-        for check in saved
-            .procedure
-            .steps
-            .iter_mut()
-            .flat_map(|step| step.before.iter_mut().chain(&mut step.after))
-        {
-            // Plans before 0.4.0 let a check pass although one of its programs had failed.
-            check.ask = std::mem::take(&mut check.ask).with_strict_shell();
-            check.description = reword_stored(&check.description);
-        }
+        upgrade::upgrade_procedure(&mut saved.procedure, saved.format);
         Ok(saved)
     }
 

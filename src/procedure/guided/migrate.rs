@@ -72,7 +72,7 @@ pub(super) fn unknown_time(reason: &str) -> Estimate {
 }
 
 /// Only the team knows whether a session matters, so an approval overrules this check.
-fn check_sessions(verb: &str, statement: &str) -> StepCheck {
+pub(crate) fn check_sessions(verb: &str, statement: &str) -> StepCheck {
     let mut check = SCRIPT.prints_nothing(&[verb], statement).check_once().overrulable();
     // The command puts a script into an instance, which a dry run must not do.
     check.writes = true;
@@ -101,16 +101,6 @@ fn check_copy_is_current() -> StepCheck {
         .into_check(Expect::Succeeds, "nobody has rolled the migration back");
     check.writes = true;
     check
-}
-
-/// The script of a plan before 0.6.0 does not notice a rollback by hand, but it can tell whether the source was used.
-pub(crate) fn guard_earlier_plan(steps: &mut [RecoveryStep]) {
-    for step in steps {
-        if step.id.kind() == Some(StepKind::MigrateApply) && step.before.is_empty() {
-            let statement = "no client has used the source since the verification, so the new cluster lacks no writes";
-            step.before.push(check_sessions("strays", statement));
-        }
-    }
 }
 
 pub(super) fn stop_time(here: SiteDatabase<'_>, scope: &MigrationScope) -> Estimate {
