@@ -143,7 +143,7 @@ impl BlockReview<'_> {
 
     /// external-dns would overwrite the records by which hagen fails over.
     fn check_external_dns(&mut self, part: &str, route_host: Option<&str>) {
-        let Some(dns) = self.merge.blueprint.spec.any_dns() else {
+        let Some(dns) = self.merge.blueprint.spec.dns.as_ref() else {
             return;
         };
         let is_record = |host: &&str| {

@@ -6,9 +6,10 @@ use super::requirement::RecoveryResource::OnCall;
 use super::requirement::Requirement;
 use super::time::Millis;
 use super::time::Time;
+use crate::blueprint::raw::MonitoringProvider;
 use crate::blueprint::raw::{Basis, Ingress, Severity};
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Blueprint, MonitoringBackend, Service};
+use crate::blueprint::{Blueprint, Service};
 use crate::path;
 use crate::plan::alert_timing::{self, AlertTiming};
 use crate::plan::alerts::time::{DELIVERY, group_wait, page_latency};
@@ -80,8 +81,8 @@ impl Alarm {
     /// The probe of the public names.
     pub(crate) fn public_endpoint(blueprint: &Blueprint) -> Option<Self> {
         let has_signal = match expected_backend(blueprint) {
-            MonitoringBackend::CloudMonitoring => blueprint.spec.edge.ingress == Ingress::GoogleGlobal,
-            MonitoringBackend::Prometheus => {
+            MonitoringProvider::Google => blueprint.spec.edge.ingress == Ingress::GoogleGlobal,
+            MonitoringProvider::Prometheus => {
                 blueprint.spec.route53()?;
                 blueprint
                     .spec
@@ -98,7 +99,7 @@ impl Alarm {
     /// A lost region cannot report itself. Only the Prometheus above the regions does.
     pub(crate) fn region_down(blueprint: &Blueprint, lost: &str) -> Option<Self> {
         match expected_backend(blueprint) {
-            MonitoringBackend::CloudMonitoring => {
+            MonitoringProvider::Google => {
                 let region = blueprint.region(lost)?;
                 let silence = Time::exactly(Duration::from_secs(300));
                 let source = "the window of RegionDown (X-MS-150)";
@@ -110,7 +111,7 @@ impl Alarm {
                     ..Self::new(alert_timing::REGION_DOWN)
                 })
             }
-            MonitoringBackend::Prometheus => {
+            MonitoringProvider::Prometheus => {
                 let has_signal = blueprint.spec.prometheus().is_some_and(|monitoring| {
                     monitoring.prometheus.endpoints.contains_key(lost)
                         && paging::only_alertmanager_region(blueprint, monitoring).is_none_or(|only| only.name != lost)
@@ -125,7 +126,7 @@ impl Alarm {
 
     /// Whether it is rendered as a critical alert and sent to somebody.
     fn is_sent(&self, blueprint: &Blueprint) -> bool {
-        let Some(monitoring) = blueprint.spec.any_monitoring() else {
+        let Some(monitoring) = blueprint.spec.monitoring.as_ref() else {
             return false;
         };
         let own = monitoring.alerts.get(self.name);
@@ -133,31 +134,29 @@ impl Alarm {
             own.is_some_and(|own| own.enabled == Some(false) || own.severity.is_some_and(|s| s != Severity::Critical));
         let has_recipient = blueprint
             .spec
-            .monitoring_backend()
+            .monitoring_provider()
             .is_some_and(|backend| match backend {
-                MonitoringBackend::CloudMonitoring => {
-                    recipients(&blueprint.spec.operations).iter().any(Option::is_some)
-                }
-                MonitoringBackend::Prometheus => !paging::reaches_nobody(blueprint),
+                MonitoringProvider::Google => recipients(&blueprint.spec.operations).iter().any(Option::is_some),
+                MonitoringProvider::Prometheus => !paging::reaches_nobody(blueprint),
             });
         self.has_signal && !is_quiet && has_recipient
     }
 
     /// From the fault until it is delivered, supposing that it is sent.
     fn delivery_time(self, blueprint: &Blueprint, item: &str) -> Derivation {
-        let monitoring = blueprint.spec.any_monitoring();
+        let monitoring = blueprint.spec.monitoring.as_ref();
         let interval = monitoring.map_or(DEFAULT_INTERVAL, |monitoring| monitoring.interval);
         let hold = monitoring
             .and_then(|monitoring| monitoring.alerts.get(self.name)?.hold)
             .unwrap_or(self.hold);
         let onset = self.onset.map(Derivation::from).unwrap_or_default();
         let (seen, time, source) = match expected_backend(blueprint) {
-            MonitoringBackend::CloudMonitoring => (
+            MonitoringProvider::Google => (
                 onset.then(GOOGLE_METRICS.to_term(blueprint, item)),
                 Time::between(hold.millis(), hold.millis() + interval.millis()),
                 "evaluation + for (F-MS-153)".to_owned(),
             ),
-            MonitoringBackend::Prometheus => {
+            MonitoringProvider::Prometheus => {
                 let wait = group_wait(Severity::Critical);
                 let worst = page_latency(interval, hold, Severity::Critical).millis() - DELIVERY.millis();
                 let source = format!("scrape + evaluation + for + {wait:#} group wait (X-PR-1)");
@@ -189,12 +188,12 @@ fn assumed_delivery(blueprint: &Blueprint) -> Option<Requirement> {
 }
 
 /// The program that evaluates the alerts, or that would if the blueprint had `monitoring`.
-fn expected_backend(blueprint: &Blueprint) -> MonitoringBackend {
-    blueprint.spec.monitoring_backend().unwrap_or_else(|| {
+fn expected_backend(blueprint: &Blueprint) -> MonitoringProvider {
+    blueprint.spec.monitoring_provider().unwrap_or_else(|| {
         if blueprint.spec.is_serverless() {
-            MonitoringBackend::CloudMonitoring
+            MonitoringProvider::Google
         } else {
-            MonitoringBackend::Prometheus
+            MonitoringProvider::Prometheus
         }
     })
 }
@@ -219,7 +218,7 @@ pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<A
     const RESPONDS: &str = "the on-call engineer responds";
     let operations = &blueprint.spec.operations;
     let escalation = path!["operations", "escalation"];
-    if operations.contacts.is_empty() && blueprint.spec.any_monitoring().is_none() {
+    if operations.contacts.is_empty() && blueprint.spec.monitoring.is_none() {
         let assumption = "whoever notices a fault starts to work on it at once, at any hour";
         return NOTICE
             .to_term(blueprint, item)

@@ -7,9 +7,10 @@ use serde::Serialize;
 
 use super::scenarios::{System, transitive_callers};
 use crate::assess::survival::ingress::health_check_requirement;
+use crate::blueprint::raw::DnsProvider;
 use crate::blueprint::raw::{Basis, BrokerKind, DnsFailover, Provider, ServicePlatform};
 use crate::blueprint::units::{Duration, Percent};
-use crate::blueprint::{Blueprint, DnsBackend, ItemRef, Need, NeedTarget, Service, dns};
+use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Service, dns};
 use crate::document::Path;
 use crate::path;
 use crate::plan::google;
@@ -47,7 +48,8 @@ pub(crate) fn round_percent(percent: f64) -> f64 {
 pub(crate) fn slo_window(blueprint: &Blueprint) -> Duration {
     blueprint
         .spec
-        .any_monitoring()
+        .monitoring
+        .as_ref()
         .map_or(Duration::from_secs(30 * 86_400), |monitoring| monitoring.slo.window)
 }
 
@@ -95,9 +97,9 @@ pub(crate) fn declared_availability(blueprint: &Blueprint, key: &str) -> Option<
 fn published_sla(blueprint: &Blueprint, key: &str) -> Option<(f64, &'static str)> {
     let home = &blueprint.primary().spec;
     Some(match key {
-        DNS => match blueprint.spec.dns_backend()? {
-            DnsBackend::Route53 => (100.0, "Route 53"),
-            DnsBackend::CloudDns => (100.0, "Cloud DNS in 2016"),
+        DNS => match blueprint.spec.dns_provider()? {
+            DnsProvider::Route53 => (100.0, "Route 53"),
+            DnsProvider::Google => (100.0, "Cloud DNS in 2016"),
         },
         BALANCER if home.provider != Provider::Other => (99.99, "the provider's load balancers"),
         COMPUTE if home.provider == Provider::Aws && home.zones.len() > 1 => (99.99, "EC2 in two zones"),

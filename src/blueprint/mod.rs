@@ -81,7 +81,6 @@ mod zone_labels;
 use std::collections::BTreeMap;
 
 pub use crate::knowledge::{credential, cron, secrets, units};
-pub(crate) use backends::{DnsBackend, MonitoringBackend};
 pub use backups::BackupType;
 pub use datastore::{Credentials, EtcdMember, Member, Postgres, PostgresRole, Redis, Router};
 pub(crate) use item_ref::ItemRef;

@@ -196,7 +196,6 @@ pub(crate) fn resolve_extended(
     blocks::remove_default_mounts(&mut spec, &extensions);
     blocks::clear_replaced_variables(&mut spec, &mut extensions);
     lost::remove_lost_regions(&mut spec, &extensions);
-    super::backends::fill_released_fields(&mut spec);
     strategies::split_reserve_regions(&mut spec);
     let mut derived = strategies::default_redis_regions(&mut spec);
     derived.extend(default_images::fill_images(&mut spec, &extensions));

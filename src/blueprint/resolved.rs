@@ -54,12 +54,6 @@ fn resolved_values(blueprint: &Blueprint) -> Value {
     for (name, region) in &blueprint.spec.reserve_regions {
         value["regions"][name] = serde_json::to_value(region).unwrap_or_default();
     }
-    if let Some(dns) = &blueprint.spec.cloud_dns {
-        value["dns"] = serde_json::json!(dns);
-    }
-    if let Some(monitoring) = &blueprint.spec.cloud_monitoring {
-        value["monitoring"] = serde_json::json!(monitoring);
-    }
     blueprint.extensions.merge_into(&mut value);
     for (path, derived) in &blueprint.derived {
         insert_derived(&mut value, path, derived);

@@ -198,7 +198,7 @@ fn claim_namespaces(blueprint: &Blueprint, claims: &mut Claims) {
 
 fn claim_public_names(blueprint: &Blueprint, claims: &mut Claims) {
     let environment = environment_name(blueprint);
-    if let Some(dns) = blueprint.spec.any_dns() {
+    if let Some(dns) = blueprint.spec.dns.as_ref() {
         for label in dns.records.keys() {
             let host = names::record_host(label, dns.zone.as_str());
             let claim = Claim::new(host, path!["dns", "zone"], &format!("{environment}.{}", dns.zone));

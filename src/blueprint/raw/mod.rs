@@ -160,12 +160,6 @@ pub struct Blueprint {
     /// The public DNS zone and its records; without it no DNS files are rendered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dns: Option<Dns>,
-    /// `dns` with `provider: google`, which `resolve` takes out of `dns`.
-    #[serde(skip)]
-    pub cloud_dns: Option<Dns>,
-    /// `monitoring` with `provider: google`, which `resolve` takes out of `monitoring`.
-    #[serde(skip)]
-    pub cloud_monitoring: Option<Monitoring>,
     /// TLS, ingress and mesh.
     #[serde(default)]
     pub edge: Edge,

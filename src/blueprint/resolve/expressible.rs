@@ -72,7 +72,7 @@ impl Resolver<'_> {
                 );
             }
         }
-        if let Some(monitoring) = self.spec.any_monitoring() {
+        if let Some(monitoring) = self.spec.monitoring.as_ref() {
             let window = path!["monitoring", "slo", "window"];
             times.push((window, monitoring.slo.window, day, Duration::from_secs(366 * 86_400)));
         }

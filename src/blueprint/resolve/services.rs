@@ -213,7 +213,7 @@ impl Resolver<'_> {
                 return None;
             }
             (None, raw::Exposure::Public) => {
-                let has_default_host = self.spec.any_dns().is_some_and(|dns| dns.records.len() == 1);
+                let has_default_host = self.spec.dns.as_ref().is_some_and(|dns| dns.records.len() == 1);
                 let host = if has_default_host {
                     ""
                 } else {
@@ -257,7 +257,8 @@ impl Resolver<'_> {
         }
         let records: Vec<String> = self
             .spec
-            .any_dns()
+            .dns
+            .as_ref()
             .into_iter()
             .flat_map(|dns| {
                 dns.records

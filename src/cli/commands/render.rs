@@ -205,7 +205,7 @@ fn remove_omitted(
     if skips_rules && !omitted.rule_files && blueprint.spec.prometheus().is_some() {
         output.note("note: the rule files are not skipped, because Prometheus loads them (`flavour: files`)");
     }
-    if let Some(monitoring) = blueprint.spec.any_monitoring().filter(|_| omitted.runbooks) {
+    if let Some(monitoring) = blueprint.spec.monitoring.as_ref().filter(|_| omitted.runbooks) {
         output.note(&format!(
             "note: the alerts link to {}; publish the runbooks there, from a render with `--skip none`",
             report::one_line(monitoring.runbooks.as_str())

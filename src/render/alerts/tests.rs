@@ -241,7 +241,7 @@ fn load_blueprints() -> Vec<(String, Blueprint)> {
 }
 
 fn all_topics(blueprint: &Blueprint) -> Vec<Topic> {
-    let Some(monitoring) = &blueprint.spec.monitoring else {
+    let Some(monitoring) = blueprint.spec.prometheus() else {
         return Vec::new();
     };
     let of_region = |region| {
@@ -451,7 +451,7 @@ fn federation_ignores_source_timestamps() {
     let blueprints = load_blueprints();
     let configs: Vec<serde_json::Value> = blueprints
         .iter()
-        .filter_map(|(_, b)| super::prometheus::global_config(b, b.spec.monitoring.as_ref()?))
+        .filter_map(|(_, b)| super::prometheus::global_config(b, b.spec.prometheus()?))
         .map(|config| serde_json::to_value(config).unwrap())
         .collect();
     assert!(!configs.is_empty());

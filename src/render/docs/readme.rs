@@ -145,7 +145,8 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
         images: any("global/images/"),
         runbook_site: blueprint
             .spec
-            .any_monitoring()
+            .monitoring
+            .as_ref()
             .map(|monitoring| monitoring.runbooks.as_str()),
         copies: any("runbooks/copies.md"),
         rollback_runbook: any("runbooks/bad-deployment.md"),

@@ -54,7 +54,7 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
     }
     for (name, switch) in &blueprint.spec.switches {
         let name = name.as_str();
-        let has_alert = switch.metric.is_some() && blueprint.spec.any_monitoring().is_some();
+        let has_alert = switch.metric.is_some() && blueprint.spec.monitoring.is_some();
         let context = SwitchPage {
             name,
             switch,

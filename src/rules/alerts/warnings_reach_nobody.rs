@@ -22,7 +22,7 @@
 //! # Source
 //! F-PR-06: the slow burn rates open a ticket.
 
-use crate::blueprint::MonitoringBackend;
+use crate::blueprint::raw::MonitoringProvider;
 use crate::plan::google::alerts::recipients;
 use crate::plan::paging;
 use crate::rules::prelude::*;
@@ -48,13 +48,13 @@ fn find_undelivered_warnings(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
         return;
     }
     let [_, mailbox] = recipients(operations);
-    let fix = match blueprint.spec.monitoring_backend() {
-        Some(MonitoringBackend::Prometheus) if !paging::has_mail_or_chat(operations) => {
+    let fix = match blueprint.spec.monitoring_provider() {
+        Some(MonitoringProvider::Prometheus) if !paging::has_mail_or_chat(operations) => {
             "set `slack: {urlFile: FILE}` and `channels: {incidents: \"#NAME\"}` in `operations`, or `smtp` and a \
              contact's `email`"
         }
-        Some(MonitoringBackend::CloudMonitoring) if mailbox.is_none() => "give one of these contacts an `email`",
-        Some(MonitoringBackend::Prometheus | MonitoringBackend::CloudMonitoring) | None => return,
+        Some(MonitoringProvider::Google) if mailbox.is_none() => "give one of these contacts an `email`",
+        Some(MonitoringProvider::Prometheus | MonitoringProvider::Google) | None => return,
     };
     findings.push(
         RULE.finding(

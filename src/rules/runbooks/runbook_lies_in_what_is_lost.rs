@@ -42,7 +42,11 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_self_hosted_incident_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let runbooks = blueprint.spec.any_monitoring().map(|monitoring| &monitoring.runbooks);
+    let runbooks = blueprint
+        .spec
+        .monitoring
+        .as_ref()
+        .map(|monitoring| &monitoring.runbooks);
     let status = blueprint.spec.operations.channels.status.as_ref();
     let pages = [
         (runbooks, path!["monitoring", "runbooks"], "the runbooks are"),
@@ -74,7 +78,7 @@ fn url_host(url: &str) -> Option<String> {
 /// The hosts that this system serves.
 fn served_hosts(blueprint: &Blueprint) -> BTreeMap<String, Path> {
     let mut hosts = BTreeMap::new();
-    if let Some(dns) = blueprint.spec.any_dns() {
+    if let Some(dns) = blueprint.spec.dns.as_ref() {
         for label in dns.records.keys() {
             hosts.insert(record_host(label, dns.zone.as_str()), path!["dns", "records", label]);
         }
