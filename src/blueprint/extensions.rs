@@ -11,7 +11,7 @@ use schemars::generate::SchemaSettings;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::account::{AccountTargets, DestinationExtensions};
+use super::account::DestinationExtensions;
 use super::cluster_spec::KeptGroup;
 use super::probes::IndependentLiveness;
 use super::redis_layout::{RedisExtensions, ShardEntries};
@@ -67,8 +67,6 @@ const ADDED_FIELDS: &[&[&str]] = &[
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct Extensions {
     pub(crate) regions: std::collections::BTreeMap<String, super::images::RegionExtensions>,
-    #[serde(skip)]
-    pub account_targets: AccountTargets,
     #[serde(skip)]
     pub independent_liveness: IndependentLiveness,
     #[serde(skip)]
@@ -196,7 +194,6 @@ impl Extensions {
             }
         }
         self.remove_omitted_defaults(blueprint);
-        self.account_targets.merge_into(blueprint);
         self.independent_liveness.merge_into(blueprint);
         self.redis_topologies.merge_into(blueprint);
     }
@@ -230,7 +227,6 @@ impl Extensions {
 /// Reads a tree that has passed the schema.
 pub(super) fn deserialize(root: &Node) -> Result<(raw::Blueprint, Extensions), TypeError> {
     let mut released = root.clone();
-    let account_targets = AccountTargets::take_from(&mut released)?;
     let mut extensions = Extensions::deserialize(&released)?;
     for field in ADDED_FIELDS {
         remove_field(&mut released, field);
@@ -243,7 +239,6 @@ pub(super) fn deserialize(root: &Node) -> Result<(raw::Blueprint, Extensions), T
     Ok((
         spec,
         Extensions {
-            account_targets,
             independent_liveness,
             unwritten_health_paths: UnwrittenHealthPaths::from_tree(root),
             redis_topologies,

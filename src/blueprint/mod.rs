@@ -319,4 +319,23 @@ impl Blueprint {
             rpo: chain.iter().find_map(|c| c.2),
         }
     }
+
+    /// Whether the system, a tier or an item has objectives for this very scenario.
+    pub(crate) fn has_objective_for(&self, scenario: raw::Scenario) -> bool {
+        let spec = &self.spec;
+        let mut narrower = spec
+            .objectives
+            .tiers
+            .values()
+            .chain(spec.services.values().map(|service| &service.objectives))
+            .chain(spec.postgres.values().map(|cluster| &cluster.objectives))
+            .chain(spec.redis.values().map(|redis| &redis.objectives))
+            .chain(spec.brokers.values().map(|broker| &broker.objectives))
+            .chain(spec.storage.values().map(|bucket| &bucket.objectives))
+            .chain(
+                self.declared_stores()
+                    .filter_map(|(_, store)| store.objectives.as_ref()),
+            );
+        spec.objectives.scenarios.contains_key(&scenario) || narrower.any(|tier| tier.scenarios.contains_key(&scenario))
+    }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::blueprint::raw::{Name, Scenario, Target, Tier};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, ItemRef, Postgres, Redis, Region, Service};
@@ -15,28 +14,6 @@ pub(crate) enum ObjectiveKind {
     Rto,
     /// Recovery point.
     Rpo,
-}
-
-/// A key of `objectives.scenarios`. The released enum cannot grow.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ScenarioKey {
-    Released(Scenario),
-    AccountLoss,
-}
-
-impl From<Scenario> for ScenarioKey {
-    fn from(scenario: Scenario) -> Self {
-        Self::Released(scenario)
-    }
-}
-
-impl ScenarioKey {
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Released(scenario) => scenario_name(scenario),
-            Self::AccountLoss => ACCOUNT_LOSS,
-        }
-    }
 }
 
 /// A target that holds for a store.
@@ -176,34 +153,9 @@ pub(crate) fn explicit_target(
     objective: ObjectiveKind,
     scenario: Scenario,
 ) -> Option<DeclaredTarget> {
-    let key = Step::Key(scenario_name(scenario).to_owned());
+    let key = Step::Key(scenario.name().to_owned());
     let mut all = targets_by_precedence(blueprint, item, objective, Some(scenario));
     all.find(|written| written.at.steps().iter().nth_back(1) == Some(&key))
-}
-
-/// The item's own target for `account-loss`, else its tier's, else the system's. No general target applies.
-pub(crate) fn account_target(
-    blueprint: &Blueprint,
-    item: &Item<'_>,
-    objective: ObjectiveKind,
-) -> Option<DeclaredTarget> {
-    let written = Some(&blueprint.extensions().account_targets.0).filter(|all| !all.is_empty())?;
-    let tier = item.tier.map(|name| path!["objectives", "tiers", name]);
-    [item.at.key("objectives")]
-        .into_iter()
-        .chain(tier)
-        .chain([path!["objectives"]])
-        .find_map(|owner| {
-            let target = written.get(&owner)?;
-            let (field, value) = match objective {
-                ObjectiveKind::Rto => ("rto", target.rto?),
-                ObjectiveKind::Rpo => ("rpo", target.rpo?),
-            };
-            Some(DeclaredTarget {
-                value,
-                at: owner.key("scenarios").key(ACCOUNT_LOSS).key(field),
-            })
-        })
 }
 
 /// Whether a scenario is the zone loss of a region with `singleSite`, which the general RTO and RPO do not cover.
@@ -238,7 +190,8 @@ pub(crate) fn target_in_region(
 }
 
 /// The written targets in the order in which they count: the item's own for the scenario, its own, its tier's for the
-/// scenario, the global one for the scenario, its tier's, the global one.
+/// scenario, the global one for the scenario, its tier's, the global one. A scenario that stands apart
+/// has no general targets.
 fn targets_by_precedence(
     blueprint: &Blueprint,
     item: &Item<'_>,
@@ -253,6 +206,7 @@ fn targets_by_precedence(
     let all = &blueprint.spec.objectives;
     let tier = item.tier.and_then(|name| all.tiers.get(name));
     let select = |rto, rpo| if objective == ObjectiveKind::Rto { rto } else { rpo };
+    let stands_apart = scenario.is_some_and(Scenario::stands_apart);
     let in_scenario =
         |targets: &BTreeMap<Scenario, Target>| targets.get(&scenario?).and_then(|own| select(own.rto, own.rpo));
     let chain = [
@@ -282,7 +236,7 @@ fn targets_by_precedence(
     let field = if objective == ObjectiveKind::Rto { "rto" } else { "rpo" };
     // The assessment asks for every service in every scenario, so only a target that is taken gets its path.
     chain.into_iter().filter_map(move |(value, owner, scenario)| {
-        let value = value?;
+        let value = value.filter(|_| scenario.is_some() || !stands_apart)?;
         let at = match owner {
             TargetOwner::Item => item.at.key("objectives"),
             TargetOwner::Tier => path!["objectives", "tiers"].key(item.tier?),
@@ -290,7 +244,7 @@ fn targets_by_precedence(
         };
         let at = scenario
             .into_iter()
-            .fold(at, |at, scenario| at.key("scenarios").key(scenario_name(scenario)));
+            .fold(at, |at, scenario| at.key("scenarios").key(scenario.name()));
         Some(DeclaredTarget {
             value,
             at: at.key(field),
@@ -320,29 +274,6 @@ pub(crate) fn strictest_target<'a, S: Into<Item<'a>> + Copy>(
         .iter()
         .filter_map(|scenario| scenario_target(blueprint, store, objective, *scenario));
     candidates.min_by_key(|target| target.time)
-}
-
-/// The scenario's name in the blueprint.
-pub(crate) const fn scenario_name(scenario: Scenario) -> &'static str {
-    match scenario {
-        Scenario::PodLoss => "pod-loss",
-        Scenario::NodeLoss => "node-loss",
-        Scenario::ZoneLoss => "zone-loss",
-        Scenario::RegionLoss => "region-loss",
-        Scenario::PrimaryLoss => "primary-loss",
-        Scenario::ConsensusLoss => "consensus-loss",
-        Scenario::DataCorruption => "data-corruption",
-        Scenario::DependencyLoss => "dependency-loss",
-        Scenario::NetworkPartition => "network-partition",
-        Scenario::BadDeployment => "bad-deployment",
-        Scenario::BackupLoss => "backup-loss",
-        Scenario::EdgeLoss => "edge-loss",
-        Scenario::DiskFault => "disk-fault",
-        Scenario::Overload => "overload",
-        Scenario::CertificateExpiry => "certificate-expiry",
-        Scenario::ControlPlaneLoss => "control-plane-loss",
-        Scenario::AllRegionsLoss => "all-regions-loss",
-    }
 }
 
 #[cfg(test)]

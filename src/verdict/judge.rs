@@ -24,7 +24,7 @@ use crate::blueprint::accepted_risks::AcceptedRisk;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::{Blueprint, ItemRef, Region};
 use crate::plan::Plan;
-use crate::plan::targets::{self, Item, ObjectiveKind, ScenarioKey};
+use crate::plan::targets::{self, Item, ObjectiveKind};
 use crate::procedure::intent::NewRegion;
 
 struct LazyPlan<'a> {
@@ -64,7 +64,7 @@ pub(crate) fn is_covered(blueprint: &Blueprint, scenario: Scenario, region: &Reg
     use Scenario as S;
     match scenario {
         S::RegionLoss => blueprint.regions.len() + blueprint.spec.reserve_regions.len() > 1,
-        S::AllRegionsLoss | S::EdgeLoss | S::DiskFault | S::Overload | S::CertificateExpiry => false,
+        S::AllRegionsLoss | S::EdgeLoss | S::DiskFault | S::Overload | S::CertificateExpiry | S::AccountLoss => false,
         _ => !targets::is_site_loss(blueprint, scenario, region),
     }
 }
@@ -74,28 +74,23 @@ pub(crate) fn covering_target(
     blueprint: &Blueprint,
     item: &str,
     objective: ObjectiveKind,
-    scenario: impl Into<ScenarioKey>,
+    scenario: Scenario,
 ) -> Option<Target> {
-    covering_target_in(blueprint, item, objective, scenario.into(), blueprint.primary())
+    covering_target_in(blueprint, item, objective, scenario, blueprint.primary())
 }
 
 fn covering_target_in(
     blueprint: &Blueprint,
     item: &str,
     objective: ObjectiveKind,
-    scenario: ScenarioKey,
+    scenario: Scenario,
     region: &Region,
 ) -> Option<Target> {
     let item = Item::from_reference(blueprint, item)?;
-    let written = match scenario {
-        ScenarioKey::AccountLoss => targets::account_target(blueprint, &item, objective)?,
-        ScenarioKey::Released(scenario) => {
-            if !is_covered(blueprint, scenario, region) {
-                targets::explicit_target(blueprint, &item, objective, scenario)?;
-            }
-            targets::target_in_region(blueprint, &item, objective, Some(scenario), region)?
-        }
-    };
+    if !is_covered(blueprint, scenario, region) {
+        targets::explicit_target(blueprint, &item, objective, scenario)?;
+    }
+    let written = targets::target_in_region(blueprint, &item, objective, Some(scenario), region)?;
     Some(Target {
         seconds: Millis(written.value.millis()),
         source: written.at.to_string(),
@@ -105,7 +100,7 @@ fn covering_target_in(
 
 /// The RPO of an item that keeps data. A service's data lies in its stores, so a store without an RPO of its own or of
 /// its tier must also meet those of its callers.
-fn loss_target(system: &System<'_>, item: &str, scenario: ScenarioKey, region: &Region) -> Option<Target> {
+fn loss_target(system: &System<'_>, item: &str, scenario: Scenario, region: &Region) -> Option<Target> {
     let rpo = |item: &str| covering_target_in(system.blueprint, item, ObjectiveKind::Rpo, scenario, region);
     let own = rpo(item);
     if own.as_ref().is_some_and(|target| !targets::is_system_wide(&target.at)) {
@@ -152,14 +147,14 @@ fn is_adopted(blueprint: &Blueprint, item: &str) -> bool {
         .is_some_and(|service| service.spec.adopted.is_some())
 }
 
-pub(super) fn case_rows(system: &System<'_>, scenario: impl Into<ScenarioKey>, case: &FaultCase) -> Vec<Row> {
-    rows_with_risks(system, scenario.into(), case, &ScenarioRisks::default())
+pub(super) fn case_rows(system: &System<'_>, scenario: Scenario, case: &FaultCase) -> Vec<Row> {
+    rows_with_risks(system, scenario, case, &ScenarioRisks::default())
 }
 
 /// The RTO and the RPO that apply to an item after a fault.
 fn row_targets(
     system: &System<'_>,
-    scenario: ScenarioKey,
+    scenario: Scenario,
     case: &FaultCase,
     item: &str,
     impact: &Impact<'_>,
@@ -221,12 +216,7 @@ struct RowKey<'a> {
 ///
 /// A row is built from its first item alone, and later items join it only if their `RowKey` is equal. Grouping by
 /// time alone would show one service with the objective, the assumptions or the accepted risk of another service.
-fn rows_with_risks(
-    system: &System<'_>,
-    scenario: ScenarioKey,
-    case: &FaultCase,
-    risks: &ScenarioRisks<'_>,
-) -> Vec<Row> {
+fn rows_with_risks(system: &System<'_>, scenario: Scenario, case: &FaultCase, risks: &ScenarioRisks<'_>) -> Vec<Row> {
     let impacts = propagate_impacts(system, case);
     let mut rows = Vec::<Row>::new();
     let mut row_indexes = BTreeMap::<RowKey<'_>, usize>::new();

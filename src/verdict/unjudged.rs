@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use super::model::{Assessment, Availability, Figure, Row, UnjudgedTarget};
-use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::blueprint::raw::{Name, Tier};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, ItemRef};
@@ -102,11 +101,9 @@ fn rows_by_item(assessment: &Assessment) -> RowsByItem<'_> {
 }
 
 impl TargetBlock<'_> {
-    fn recovery_targets(&self, blueprint: &Blueprint) -> Vec<WrittenTarget> {
+    fn recovery_targets(&self) -> Vec<WrittenTarget> {
         let named = self.written.scenarios.iter();
-        let named = named.map(|(scenario, own)| (Some(targets::scenario_name(*scenario)), own.rto, own.rpo));
-        let account = blueprint.extensions().account_targets.0.get(&self.at);
-        let named = named.chain(account.map(|own| (Some(ACCOUNT_LOSS), own.rto, own.rpo)));
+        let named = named.map(|(scenario, own)| (Some(scenario.name()), own.rto, own.rpo));
         let mut all = Vec::new();
         for (scenario, rto, rpo) in [(None, self.written.rto, self.written.rpo)].into_iter().chain(named) {
             for (key, objective, value) in [("rto", ObjectiveKind::Rto, rto), ("rpo", ObjectiveKind::Rpo, rpo)] {
@@ -287,7 +284,7 @@ pub(super) fn find_unjudged(blueprint: &Blueprint, assessment: &Assessment) -> V
 
     let mut unchecked = Vec::new();
     for block in target_blocks(blueprint, &system_wide, &items) {
-        for target in block.recovery_targets(blueprint) {
+        for target in block.recovery_targets() {
             if !checked_fields.contains(&target.at) {
                 unchecked.push(UnjudgedTarget {
                     source: target.at.to_string(),

@@ -15,7 +15,7 @@ use crate::assess::survival::existing_backups::ExistingBackups;
 use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::time::{Bound, Time};
 use crate::assess::{constants as constant, detection, dump, restore};
-use crate::blueprint::raw::{ObjectStorage, ObjectStorageKind, Reference, SourceContent};
+use crate::blueprint::raw::{ObjectStorage, ObjectStorageKind, Reference, Scenario, SourceContent};
 use crate::blueprint::units::Duration;
 use crate::blueprint::vendor::Vendor;
 use crate::blueprint::{Postgres, Redis};
@@ -67,7 +67,7 @@ pub(super) fn account_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
             .collect();
         let volumes: Vec<_> = claims::struck_volumes(system, VolumeFault::Account).collect();
         let keeps_data = !volumes.is_empty() || data.iter().any(|(_, effect)| effect.loss.is_some());
-        (keeps_data || !blueprint.extensions().account_targets.0.is_empty()).then(|| {
+        (keeps_data || blueprint.has_objective_for(Scenario::AccountLoss)).then(|| {
             let mut services = BTreeMap::from_iter(recovery.service_effects(system));
             for (pods, volumes) in volumes {
                 let started = services

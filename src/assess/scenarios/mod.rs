@@ -60,7 +60,6 @@ pub(crate) use system::{EVERY_REGION, PlanSource, RegionRecovery, StepWork, Syst
 
 use crate::assess::state::{Load, Loss};
 use crate::blueprint::raw::Scenario;
-use crate::plan::targets::ScenarioKey;
 
 /// A kind of failure.
 #[derive(Debug, Clone, Copy)]
@@ -68,7 +67,7 @@ pub(crate) struct FailureScenario {
     pub id: &'static str,
     pub title: &'static str,
     /// The key of `objectives.scenarios` that holds its targets.
-    pub targets: ScenarioKey,
+    pub targets: Scenario,
     /// Builds the cases; empty if nothing in the system can fail this way.
     pub cases: fn(&System<'_>) -> Vec<FaultCase>,
 }
@@ -82,7 +81,7 @@ const fn failure(
     FailureScenario {
         id,
         title,
-        targets: ScenarioKey::Released(targets),
+        targets,
         cases,
     }
 }
@@ -203,10 +202,10 @@ pub(crate) const DATA_CORRUPTION: FailureScenario = failure(
     corruption_cases,
 );
 const BACKUP_LOSS: FailureScenario = failure("backup-loss", "backup store", Scenario::BackupLoss, backup_loss_cases);
-const ACCOUNT_LOSS: FailureScenario = FailureScenario {
-    id: ScenarioKey::AccountLoss.name(),
+pub(crate) const ACCOUNT_LOSS: FailureScenario = FailureScenario {
+    id: Scenario::AccountLoss.name(),
     title: "account loss",
-    targets: ScenarioKey::AccountLoss,
+    targets: Scenario::AccountLoss,
     cases: |system| resting_on_backups([account::account_loss_cases(system)]),
 };
 pub(crate) const DEPENDENCY_LOSS: FailureScenario = failure(

@@ -5,39 +5,14 @@ use super::copies::{database_loss, redis_loss};
 use super::system::{EVERY_REGION, System, map_effects};
 use super::takeover::with_requirements;
 use crate::assess::time::Bound;
-use crate::blueprint::Blueprint;
 use crate::blueprint::raw::Scenario;
-
-fn has_target(blueprint: &Blueprint) -> bool {
-    let objectives = &blueprint.spec.objectives;
-    let services = blueprint.services.iter().map(|item| &item.spec.objectives);
-    let stores = blueprint
-        .postgres
-        .iter()
-        .map(|item| &item.spec.objectives)
-        .chain(blueprint.redis.iter().map(|item| &item.spec.objectives));
-    let stores = stores.chain(blueprint.spec.storage.values().map(|item| &item.objectives));
-    let stores = stores.chain(blueprint.spec.brokers.values().map(|item| &item.objectives));
-    let stores = stores.chain(
-        blueprint
-            .declared_stores()
-            .filter_map(|(_, item)| item.objectives.as_ref()),
-    );
-    let narrower = objectives
-        .tiers
-        .values()
-        .chain(services)
-        .chain(stores)
-        .map(|tier| &tier.scenarios);
-    narrower
-        .chain([&objectives.scenarios])
-        .any(|targets| targets.contains_key(&Scenario::AllRegionsLoss))
-}
 
 pub(crate) fn all_lost(system: &System<'_>) -> Vec<FaultCase> {
     let blueprint = system.blueprint;
     // With one region, this is the scenario `region-loss`.
-    if (blueprint.regions.len() == 1 || blueprint.spec.reserve_regions.is_empty()) && !has_target(blueprint) {
+    if (blueprint.regions.len() == 1 || blueprint.spec.reserve_regions.is_empty())
+        && !blueprint.has_objective_for(Scenario::AllRegionsLoss)
+    {
         return Vec::new();
     }
     vec![all_regions_case(system)]

@@ -135,6 +135,40 @@ pub enum Scenario {
     ControlPlaneLoss,
     /// All running regions fail, and a reserve region must be built.
     AllRegionsLoss,
+    /// The account at the provider is lost, with everything that its administrators can delete.
+    AccountLoss,
+}
+
+impl Scenario {
+    /// The key in `scenarios`.
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::PodLoss => "pod-loss",
+            Self::NodeLoss => "node-loss",
+            Self::ZoneLoss => "zone-loss",
+            Self::RegionLoss => "region-loss",
+            Self::PrimaryLoss => "primary-loss",
+            Self::ConsensusLoss => "consensus-loss",
+            Self::DataCorruption => "data-corruption",
+            Self::DependencyLoss => "dependency-loss",
+            Self::NetworkPartition => "network-partition",
+            Self::BadDeployment => "bad-deployment",
+            Self::BackupLoss => "backup-loss",
+            Self::EdgeLoss => "edge-loss",
+            Self::DiskFault => "disk-fault",
+            Self::Overload => "overload",
+            Self::CertificateExpiry => "certificate-expiry",
+            Self::ControlPlaneLoss => "control-plane-loss",
+            Self::AllRegionsLoss => "all-regions-loss",
+            Self::AccountLoss => "account-loss",
+        }
+    }
+
+    /// Whether its objectives are separate from all others: no general RTO or RPO applies to it, and its own RPO
+    /// says nothing about ordinary failures.
+    pub(crate) const fn stands_apart(self) -> bool {
+        matches!(self, Self::AccountLoss)
+    }
 }
 
 /// The division of work between the regions.

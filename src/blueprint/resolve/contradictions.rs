@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use super::Resolver;
-use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::blueprint::units::Percent;
 use crate::blueprint::{ItemRef, parameters, raw};
 use crate::diagnostics::{Diagnostic, Place};
@@ -86,10 +85,6 @@ impl Resolver<'_> {
         let at = path!["objectives"];
         self.check_target(&at, spec.objectives.availability, spec.objectives.rto);
         self.check_scenario_targets(&at, &spec.objectives.scenarios);
-        let extensions = self.extensions;
-        for (owner, target) in &extensions.account_targets.0 {
-            self.check_target(&owner.key("scenarios").key(ACCOUNT_LOSS), None, target.rto);
-        }
         for (name, tier) in &spec.objectives.tiers {
             self.check_tier_targets(&at.key("tiers").key(name), tier);
         }
@@ -115,12 +110,7 @@ impl Resolver<'_> {
 
     fn check_scenario_targets(&mut self, at: &Path, scenarios: &BTreeMap<raw::Scenario, raw::Target>) {
         for (scenario, target) in scenarios {
-            let name = serde_json::to_value(scenario).unwrap_or_default();
-            self.check_target(
-                &at.key("scenarios").key(name.as_str().unwrap_or_default()),
-                None,
-                target.rto,
-            );
+            self.check_target(&at.key("scenarios").key(scenario.name()), None, target.rto);
         }
     }
 

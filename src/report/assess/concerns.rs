@@ -8,8 +8,8 @@ use super::fix_candidate::{Consequence, FixCandidate, ProblemBasis, attribute_pr
 use super::reasons::{self, FigureReason};
 use super::{availability, words};
 use crate::assess::requirement::RequirementStatus;
+use crate::assess::scenarios::ACCOUNT_LOSS;
 use crate::assess::time::Bound;
-use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::document::Document;
 use crate::verdict::model::{Assessment, Figure, Row, Scenario, Verdict, figure_noun};
 use crate::verdict::standing::Standing;
@@ -46,7 +46,7 @@ impl ConcernKind {
             Standing::Unknown => Some(Self::Unknown),
             Standing::Holds if figure.is_qualified() => Some(Self::Qualified),
             Standing::Holds => (!derivation.time.is_none()).then_some(Self::Tightest),
-            Standing::NoTarget if loses_data && scenario.id == ACCOUNT_LOSS => Some(Self::AccountDataLoss),
+            Standing::NoTarget if loses_data && scenario.id == ACCOUNT_LOSS.id => Some(Self::AccountDataLoss),
             Standing::NoTarget if loses_data => Some(Self::DataLoss),
             Standing::NoTarget => {
                 let lacks_need = derivation.requirements().any(|need| need.is_unmet());

@@ -77,11 +77,7 @@ fn find_unknown_restore_times(blueprint: &Blueprint, findings: &mut Vec<Diagnost
             .finding(place, format!("the restore time of `{}` is unknown", cluster.name))
             .also(
                 Place::Value(target.at),
-                format!(
-                    "{:#} for {}",
-                    target.time,
-                    crate::plan::targets::scenario_name(target.scenario)
-                ),
+                format!("{:#} for {}", target.time, target.scenario.name()),
             )
             .because(format!(
                 "a restore takes size / restoreThroughput + the WAL since the last backup (`{base}`) / \

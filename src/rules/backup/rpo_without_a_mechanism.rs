@@ -32,10 +32,10 @@
 //! R-BK-25, F-PG-13.
 
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::blueprint::cluster_spec::KeptGroup;
-use crate::blueprint::raw::{Scenario, Tier, Usage};
+use crate::blueprint::raw::{Scenario, Target, Tier, Usage};
 use crate::document::Path;
 use crate::plan::targets::{ObjectiveKind, ScenarioTarget, scenario_target};
 use crate::rules::prelude::*;
@@ -101,13 +101,18 @@ fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<D
 }
 
 fn declares_any_rpo(blueprint: &Blueprint) -> bool {
-    let tier = |tier: &Tier| tier.rpo.is_some() || tier.scenarios.values().any(|target| target.rpo.is_some());
+    let tier = |tier: &Tier| tier.rpo.is_some() || has_scenario_rpo(&tier.scenarios);
     let all = &blueprint.spec.objectives;
     all.rpo.is_some()
-        || all.scenarios.values().any(|target| target.rpo.is_some())
+        || has_scenario_rpo(&all.scenarios)
         || all.tiers.values().any(tier)
         || blueprint.postgres.iter().any(|cluster| tier(&cluster.spec.objectives))
         || blueprint.redis.iter().any(|redis| tier(&redis.spec.objectives))
+}
+
+fn has_scenario_rpo(targets: &BTreeMap<Scenario, Target>) -> bool {
+    let mut targets = targets.iter();
+    targets.any(|(scenario, target)| target.rpo.is_some() && !scenario.stands_apart())
 }
 
 fn check_store(

@@ -31,7 +31,7 @@
 use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
-use crate::plan::targets::{ObjectiveKind, scenario_name, strictest_target};
+use crate::plan::targets::{ObjectiveKind, strictest_target};
 use crate::rules::prelude::*;
 use crate::rules::snapshot_advice::replication_caveat;
 use crate::verdict;
@@ -91,7 +91,7 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             .label(format!("up to {gap:#} apart"))
             .also(
                 Place::Value(rpo.at),
-                format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)),
+                format!("{:#} for {}", rpo.time, rpo.scenario.name()),
             )
             .because(format!(
                 "{gap:#} between two snapshots + the duration of a snapshot = {lost:#} > {:#} (X-PG-2)",

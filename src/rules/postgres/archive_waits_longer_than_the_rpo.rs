@@ -43,7 +43,7 @@ use crate::blueprint::postgres_settings::parse_bool;
 use crate::blueprint::postgres_settings::{Archiver, archive_timeout, parse_archiver, time};
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
-use crate::plan::targets::{ObjectiveKind, scenario_name, strictest_target};
+use crate::plan::targets::{ObjectiveKind, strictest_target};
 use crate::rules::prelude::*;
 use crate::rules::stores::check_stores;
 use crate::verdict;
@@ -95,8 +95,8 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 .fix(suggest_without_rpo(key));
             if let Some(rpo) = rpo {
                 finding = finding.worse_if_lower(rpo.time);
-                finding = finding.fix(suggest_fix(key, &loss, rpo.time, scenario_name(rpo.scenario)));
-                let what = format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario));
+                finding = finding.fix(suggest_fix(key, &loss, rpo.time, rpo.scenario.name()));
+                let what = format!("{:#} for {}", rpo.time, rpo.scenario.name());
                 finding = finding.also(Place::Value(rpo.at), what);
                 finding.level = Level::Error;
             }
@@ -108,7 +108,7 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         };
         let (title, fix) = if rpo.time == Duration::from_secs(0) {
             let none = format!("a restore of `{}` loses unarchived WAL, but the RPO is 0", cluster.name);
-            let loss = scenario_name(rpo.scenario);
+            let loss = rpo.scenario.name();
             (
                 none,
                 format!(
@@ -118,7 +118,7 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
         } else {
             let more = format!("a restore of `{}` may lose more than {:#}", cluster.name, rpo.time);
-            let fix = suggest_fix(key, &loss, rpo.time, scenario_name(rpo.scenario));
+            let fix = suggest_fix(key, &loss, rpo.time, rpo.scenario.name());
             (more, fix)
         };
         let mut finding = RULE
@@ -129,7 +129,7 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             .label(format!("{timeout:#} until a segment is closed"))
             .also(
                 Place::Value(rpo.at),
-                format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)),
+                format!("{:#} for {}", rpo.time, rpo.scenario.name()),
             )
             .because(format!(
                 "{timeout:#} + the upload of a segment = {:#} > {:#} (X-PG-1)",

@@ -33,7 +33,7 @@ use super::config_files::asynchronous_lag_limit;
 use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Replication;
 use crate::blueprint::units::{Bytes, Duration};
-use crate::plan::targets::{FAILOVER, ObjectiveKind, scenario_name, strictest_target};
+use crate::plan::targets::{FAILOVER, ObjectiveKind, strictest_target};
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -111,7 +111,7 @@ fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Di
             .worse_if_higher(ceil_to_secs(loss.millis()))
             .also(
                 Place::Value(rpo.at),
-                format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)),
+                format!("{:#} for {}", rpo.time, rpo.scenario.name()),
             )
             .because(format!("{sum} > {:#} (X-PT-10)", rpo.time))
             .fix(match fits {

@@ -35,7 +35,7 @@ use super::config_files::{bootstrap_dcs, is_synchronous, node_as_bool, node_at};
 use crate::blueprint::postgres_settings::replication_path;
 use crate::blueprint::raw::{Replication, Severity};
 use crate::blueprint::units::Duration;
-use crate::plan::targets::{FAILOVER, ObjectiveKind, scenario_name, strictest_target};
+use crate::plan::targets::{FAILOVER, ObjectiveKind, strictest_target};
 use crate::rules::prelude::*;
 use crate::scan::prometheus::lacks_alert_on;
 
@@ -87,7 +87,7 @@ fn find_unmonitored_standby_loss(blueprint: &Blueprint, findings: &mut Vec<Diagn
             )
             .also(
                 Place::Value(rpo.at),
-                format!("the RPO is 0 for {}", scenario_name(rpo.scenario)),
+                format!("the RPO is 0 for {}", rpo.scenario.name()),
             )
             .because(
                 "without a standby the primary commits alone; if it then fails, no standby is promoted, so you must \

@@ -24,7 +24,7 @@
 use crate::blueprint::PostgresRuntime;
 use crate::blueprint::raw::Replication;
 use crate::blueprint::units::Duration;
-use crate::plan::targets::{FAILOVER, ObjectiveKind, scenario_name, strictest_target};
+use crate::plan::targets::{FAILOVER, ObjectiveKind, strictest_target};
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -62,7 +62,7 @@ fn find_zero_rpo_with_asynchronous_replication(blueprint: &Blueprint, findings: 
             .label("commits do not wait for a standby")
             .also(
                 Place::Value(rpo.at),
-                format!("the objective for {}", scenario_name(rpo.scenario)),
+                format!("the objective for {}", rpo.scenario.name()),
             )
             .because(match cluster.runtime() {
                 PostgresRuntime::Cnpg => {

@@ -37,7 +37,7 @@ use super::config_files::{is_synchronous, key_place, node_as_bool, node_at, serv
 use crate::blueprint::PostgresRuntime;
 use crate::blueprint::postgres_settings::{parameter_path, parameter_value, parse_bool, replication_path};
 use crate::blueprint::units::Duration;
-use crate::plan::targets::{FAILOVER, ObjectiveKind, scenario_name, strictest_target};
+use crate::plan::targets::{FAILOVER, ObjectiveKind, strictest_target};
 use crate::rules::prelude::*;
 use crate::rules::stores::check_stores;
 use crate::scan::stores::model::StoreReplication;
@@ -109,7 +109,7 @@ fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec
             .label("returns before the standby answers")
             .also(
                 Place::Value(rpo.at),
-                format!("the RPO is 0 for {}", scenario_name(rpo.scenario)),
+                format!("the RPO is 0 for {}", rpo.scenario.name()),
             )
             .also(replication, "`synchronous_commit` overrides this")
             .because("synchronous replication does not protect commits made with `off` or `local` (X-PT-14)")

@@ -4,16 +4,15 @@ use std::collections::BTreeSet;
 
 use crate::assess::derivation::{Actor, Derivation, Term};
 use crate::assess::requirement::{RecoveryResource, Requirement, RequirementStatus};
-use crate::assess::scenarios::{BAD_DEPLOYMENT, DATA_CORRUPTION, REGION_LOSS};
+use crate::assess::scenarios::{ACCOUNT_LOSS, BAD_DEPLOYMENT, DATA_CORRUPTION, REGION_LOSS};
 use crate::assess::time::Bound;
-use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::document::Step;
 use crate::report::assess::fix_candidate::{Consequence, ProblemBasis};
 use crate::verdict::model::{Figure, Row, Scenario, Verdict};
 use crate::verdict::standing::Standing;
 
 /// No setting lets a system recover from these without people, so their steps are no finding.
-const ALWAYS_MANUAL: [&str; 4] = [BAD_DEPLOYMENT.id, DATA_CORRUPTION.id, REGION_LOSS.id, ACCOUNT_LOSS];
+const ALWAYS_MANUAL: [&str; 4] = [BAD_DEPLOYMENT.id, DATA_CORRUPTION.id, REGION_LOSS.id, ACCOUNT_LOSS.id];
 
 #[derive(Clone, Copy)]
 pub(super) enum CauseKind<'a> {

@@ -12,7 +12,6 @@ use crate::assess::requirement::RequirementStatus;
 use crate::assess::scenarios::ALL;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::import::{BuildNotes, Imported};
-use crate::plan::targets::ScenarioKey;
 use crate::report::assess::blocks::ReportBlock;
 use crate::report::assess::fix_candidate::FixCandidate;
 use crate::report::assess::long_lists::group_long_list;
@@ -54,7 +53,7 @@ fn is_covered(blueprint: &Blueprint, scenario: &Scenario) -> bool {
         .map(|failure| failure.targets);
     let primary = blueprint.primary();
     scenario.verdict() != Verdict::NoTarget
-        || matches!(key, Some(ScenarioKey::Released(key)) if crate::verdict::is_covered(blueprint, key, primary))
+        || key.is_some_and(|key| crate::verdict::is_covered(blueprint, key, primary))
 }
 
 fn list_assumptions(assessment: &Assessment, names: ObjectNames<'_>) -> Vec<String> {

@@ -4,8 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::components::{DataKind, ScreenComponent};
-use crate::assess::scenarios::{DATA_CORRUPTION, NODE_LOSS, PROCESS_HANG, REGION_LOSS, ZONE_LOSS};
-use crate::blueprint::account::ACCOUNT_LOSS;
+use crate::assess::scenarios::{ACCOUNT_LOSS, DATA_CORRUPTION, NODE_LOSS, PROCESS_HANG, REGION_LOSS, ZONE_LOSS};
 use crate::report::assess::blocks::ReportFix;
 use crate::report::assess::fix_candidate::{Consequence, FixCandidate, ProblemBasis};
 use crate::report::assess::words;
@@ -52,7 +51,7 @@ enum FixTier {
 impl FixHarm {
     /// Returns `None` if the problem needs no fix, because it is within the objective or is an accepted risk.
     fn new(candidate: &FixCandidate, data: DataKind, is_datastore: bool) -> Option<Self> {
-        let is_disaster = [REGION_LOSS.id, ACCOUNT_LOSS].contains(&candidate.scenario);
+        let is_disaster = [REGION_LOSS.id, ACCOUNT_LOSS.id].contains(&candidate.scenario);
         let lacks_failover = is_datastore
             && data.is_durable()
             && candidate.basis == ProblemBasis::MissingProtection

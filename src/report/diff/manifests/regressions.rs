@@ -3,7 +3,6 @@
 use crate::assess::scenarios::{self, FailureScenario};
 use crate::blueprint::raw::Scenario;
 use crate::diff::regression::Regression;
-use crate::plan::targets::ScenarioKey;
 use crate::report::diff::gate::{first_names, format_target};
 use crate::verdict::record::RecordedObjective;
 
@@ -45,8 +44,8 @@ fn describe(regression: &Regression, names: usize) -> String {
 /// Some titles name only the part that fails.
 const fn name_failure(failure: &FailureScenario) -> &'static str {
     match failure.targets {
-        ScenarioKey::Released(Scenario::PrimaryLoss) => "the loss of the primary",
-        ScenarioKey::Released(Scenario::BackupLoss) => "the loss of a backup destination",
-        ScenarioKey::Released(_) | ScenarioKey::AccountLoss => failure.title,
+        Scenario::PrimaryLoss => "the loss of the primary",
+        Scenario::BackupLoss => "the loss of a backup destination",
+        _ => failure.title,
     }
 }
