@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::review::BlockReview;
-use crate::blueprint::block::PROBES;
 use crate::blueprint::names::is_dns_label;
 use crate::blueprint::pod_fields::FieldMap;
+use crate::blueprint::raw::block::PROBES;
 use crate::diagnostics::{Diagnostic, nearest};
 use crate::document::Path;
 use crate::kubernetes::requests::quantity;

@@ -3,9 +3,9 @@
 use serde_json::Value;
 
 use super::review::BlockReview;
-use crate::blueprint::block::KeptPart;
 use crate::blueprint::names::{self, ARGO_OPTIONS, ARGO_WAVE, is_label_key, is_label_value};
 use crate::blueprint::pod_fields::FieldMap;
+use crate::blueprint::raw::block::KeptPart;
 use crate::document::Path;
 use crate::kubernetes::tree::str_or_empty;
 use crate::path;

@@ -1,7 +1,7 @@
 //! Refuses the fields of a block that hagen derives, or that would undo a guarantee.
 
 use super::review::{BlockReview, dotted_path};
-use crate::blueprint::block::{KeptPart, PROBES};
+use crate::blueprint::raw::block::{KeptPart, PROBES};
 use crate::kubernetes::tree::str_or_empty;
 use crate::path;
 

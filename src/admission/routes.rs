@@ -59,7 +59,7 @@ impl BlockReview<'_> {
         self.check_external_dns("serviceMetadata", None);
         self.check_external_dns("routeMetadata", service.host.as_deref());
         let at = path!["routeMetadata"];
-        let has_route = service.is_public() && self.merge.blueprint.spec.edge.ingress != Ingress::None;
+        let has_route = service.is_public() && self.merge.blueprint.spec.edge.ingress() != Ingress::None;
         if self.is_written(&at) && !has_route {
             return self.refuse(
                 &at,

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::review::item_place;
-use crate::blueprint::block::PROBES;
 use crate::blueprint::raw::WorkloadKind;
+use crate::blueprint::raw::block::PROBES;
 use crate::blueprint::{Blueprint, Service, credential};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Path, Step};

@@ -81,7 +81,7 @@ impl Alarm {
     /// The probe of the public names.
     pub(crate) fn public_endpoint(blueprint: &Blueprint) -> Option<Self> {
         let has_signal = match expected_backend(blueprint) {
-            MonitoringProvider::Google => blueprint.spec.edge.ingress == Ingress::GoogleGlobal,
+            MonitoringProvider::Google => blueprint.spec.edge.ingress() == Ingress::GoogleGlobal,
             MonitoringProvider::Prometheus => {
                 blueprint.spec.route53()?;
                 blueprint
@@ -181,7 +181,7 @@ impl Alarm {
 
 /// hagen does not see the routes of an Alertmanager that others configure.
 fn assumed_delivery(blueprint: &Blueprint) -> Option<Requirement> {
-    blueprint.has_existing_alertmanager().then(|| {
+    blueprint.spec.has_existing_alertmanager().then(|| {
         let assumption = "the existing Alertmanager pages the on-call engineer for every critical alert, at any hour";
         OnCall.assumed(&path!["monitoring", "alertmanager", "existing"], assumption)
     })
@@ -249,7 +249,7 @@ pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<A
             Term::from_field("respond", RESPONDS, &at, time, "X-HU-1").requiring([need])
         }
         None => {
-            let fix = if blueprint.has_existing_alertmanager() {
+            let fix = if blueprint.spec.has_existing_alertmanager() {
                 "name a contact with `respondWithin` in `operations.escalation`"
             } else {
                 "name a contact with `pagerduty` and `respondWithin` in `operations.escalation`"

@@ -22,9 +22,9 @@ pub(crate) fn is_replaceable(blueprint: &Blueprint, cluster: &Postgres) -> bool 
 }
 
 /// Whether a primary without standbys refuses commits, so that clients must wait for the other members.
-pub(crate) const fn needs_standby(cluster: &Postgres) -> bool {
+pub(crate) fn needs_standby(cluster: &Postgres) -> bool {
     matches!(
-        cluster.spec.replication,
+        cluster.spec.replication(),
         Replication::SynchronousStrict | Replication::Quorum
     )
 }

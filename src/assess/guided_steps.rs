@@ -7,8 +7,8 @@ use super::derivation::{Derivation, Term};
 use super::requirement::Requirement;
 use super::step_times::{command_time, pod_start_time};
 use crate::blueprint::Blueprint;
-use crate::blueprint::declared_stores::DeclaredStore;
 use crate::blueprint::raw::Basis;
+use crate::blueprint::raw::declared_stores::DeclaredStore;
 
 /// A step that does more than ask a question.
 #[derive(Clone, Copy)]

@@ -1,13 +1,12 @@
 //! The size of a declared store, where its entry leaves that to its workloads or places.
 
-use crate::blueprint::declared_stores::DeclaredStore;
-use crate::blueprint::unknown_settings::UnknownSetting;
+use crate::blueprint::raw::declared_stores::DeclaredStore;
+use crate::blueprint::raw::unknown_settings::UnknownSetting;
 use crate::blueprint::{Blueprint, Service};
 
 /// The least number of a service's pods, unless it is unknown.
-pub(crate) fn count_replicas(blueprint: &Blueprint, service: &Service) -> Option<u32> {
-    let added = blueprint.extensions().services.get(service.name.as_str());
-    let is_unknown = added.is_some_and(|added| added.unknown.contains(&UnknownSetting::Replicas));
+pub(crate) fn count_replicas(service: &Service) -> Option<u32> {
+    let is_unknown = service.spec.unknown.contains(&UnknownSetting::Replicas);
     (!is_unknown).then_some(service.spec.replicas.min)
 }
 
@@ -17,7 +16,7 @@ pub(crate) fn count_members(blueprint: &Blueprint, store: &DeclaredStore) -> Opt
         .iter()
         .filter_map(|name| blueprint.service(name.as_str()));
     let pods = services
-        .map(|service| count_replicas(blueprint, service))
+        .map(|service| count_replicas(service))
         .sum::<Option<u32>>()?
         .max(store.places.len() as u32);
     store

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::members::count_members;
-use crate::blueprint::declared_stores::{DeclaredStore, FailoverMode, MemberVolume, ReplicationMode};
 use crate::blueprint::migration::migrate_command;
 use crate::blueprint::raw::Scenario;
+use crate::blueprint::raw::declared_stores::{DeclaredStore, FailoverMode, MemberVolume, ReplicationMode};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, ItemRef, Service};
 use crate::document::Path;

@@ -79,7 +79,7 @@ fn invalid_date(field: Path) -> Diagnostic {
 fn check_risks(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let names: Vec<&str> = scenarios::ALL.iter().map(|failure| failure.id).collect();
     let mut problems = Vec::new();
-    for (index, risk) in blueprint.extensions().policy.accept.iter().enumerate() {
+    for (index, risk) in blueprint.spec.policy.accept.iter().enumerate() {
         let at = path!["policy", "accept"].index(index);
         let scenario = check_key(
             &at.key("scenario"),

@@ -55,7 +55,9 @@ impl BackupSet<'_> {
 
 /// Whether the block of a Cluster overrides `backup.full`.
 fn has_own_schedule(blueprint: &Blueprint, cluster: &str) -> bool {
-    let block = blueprint.extensions().cnpg_block(cluster);
+    let block = blueprint
+        .postgres(cluster)
+        .and_then(|cluster| cluster.spec.kubernetes.as_ref());
     block.is_some_and(|block| block.scheduled_backup.spec.field("schedule").is_string())
 }
 
@@ -174,7 +176,7 @@ fn postgres_backup_set<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> O
         method,
         to: &backup.to,
         schedule: &backup.full,
-        retention: backup.retention,
+        retention: backup.retention(),
         retention_field,
         origin,
         directories,

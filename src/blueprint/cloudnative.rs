@@ -190,7 +190,7 @@ impl Postgres {
 
     /// The image of jobs and sidecars that need the client programs. A catalog's images are unknown to hagen.
     pub(crate) fn client_image(&self) -> Option<raw::Image> {
-        let default = || default_image(self.spec.version).map(raw::Image::new);
+        let default = || default_image(self.spec.version()).map(raw::Image::new);
         self.spec.image.clone().or_else(default)
     }
 

@@ -1,13 +1,9 @@
 //! The field `regions.NAME.databaseLoadBalancer`, and what keeps a LoadBalancer Service off the internet.
 
-use std::collections::BTreeMap;
-
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::Blueprint;
-use super::raw::{LabelKey, Provider, Verbatim};
+use super::raw::{DatabaseBalancer, Provider};
 use crate::knowledge::address_range::AddressRange;
 use crate::kubernetes::tree::array_or_empty;
 
@@ -16,30 +12,6 @@ pub(crate) const PRIVATE_MARK: &str = "hagen.dev/private-load-balancer";
 
 /// The check that reports a load balancer without a restriction.
 pub(crate) const MAY_BE_PUBLIC: &str = "BP710";
-
-/// The pattern that an entry of `sourceRanges` must match. `resolve` parses the address.
-const RANGE_FORM: &str = "^[0-9A-Fa-f.:]+/[0-9]{1,3}$";
-
-/// The settings of the LoadBalancer Services for `crossRegion.endpoints` and `crossRegion.poolEndpoints`.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default)]
-#[schemars(deny_unknown_fields)]
-pub(crate) struct DatabaseBalancer {
-    /// The networks that may connect, as `loadBalancerSourceRanges`. List the networks of the nodes and pods of every
-    /// region. A range that covers much of the internet, such as `0.0.0.0/0`, is no restriction.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(inner(regex(pattern = RANGE_FORM)), extend("examples" = [["10.0.0.0/8"]]))]
-    pub(crate) source_ranges: Vec<String>,
-    /// More annotations for the Services, such as the provider's annotation for an internal load balancer. They
-    /// replace the annotations that follow from `provider`.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("examples" = [{"metallb.io/address-pool": "internal"}]))]
-    pub(crate) annotations: BTreeMap<LabelKey, Verbatim>,
-    /// Whether you have made sure that the internet cannot reach these load balancers, for example with a private
-    /// address pool or a firewall. hagen cannot verify this statement. Default: false.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) private: bool,
-}
 
 impl DatabaseBalancer {
     /// The fields that these settings add to a Service.
@@ -60,7 +32,7 @@ impl DatabaseBalancer {
 
 impl Blueprint {
     pub(crate) fn database_balancer(&self, region: &str) -> Option<&DatabaseBalancer> {
-        self.extensions.regions.get(region)?.database_load_balancer.as_ref()
+        self.spec.written_region(region)?.database_load_balancer.as_ref()
     }
 }
 

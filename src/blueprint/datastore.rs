@@ -248,7 +248,7 @@ impl Postgres {
 
     /// The members on hosts in a region, sorted by name.
     pub fn members(&self, region: &Region) -> Vec<Member> {
-        let version = self.spec.version;
+        let version = self.spec.version();
         let name = &self.name;
         let in_region = self
             .spec
@@ -479,9 +479,9 @@ impl Redis {
 
     /// Whether a managed store runs in cluster mode; `None` if that depends on `shards`, and it is not set.
     pub fn provided_as_cluster(&self) -> Option<bool> {
-        match self.spec.topology {
+        match self.spec.topology() {
             _ if Vendor::for_redis(&self.spec).is_some_and(|vendor| vendor.offer().is_always_cluster) => Some(true),
-            raw::Topology::Sentinel | raw::Topology::Instance => Some(false),
+            raw::Topology::Sentinel | raw::Topology::Instance | raw::Topology::Standalone => Some(false),
             raw::Topology::Cluster => self.spec.shards.map(|shards| shards > 1),
         }
     }
@@ -511,7 +511,7 @@ impl Redis {
 
     /// The number of nodes in a region.
     pub fn node_count(&self) -> usize {
-        (self.spec.shards() * (1 + self.spec.replicas_per_shard)) as usize
+        (self.spec.shards() * (1 + self.spec.replicas_per_shard())) as usize
     }
 
     /// The stable DNS name of a node's pod. Under Sentinel it is fully qualified: that takes one DNS query instead of
@@ -553,7 +553,7 @@ impl Redis {
     /// The URL at which redis_exporter queries the sentinel in its pod.
     pub fn sentinel_beside(&self) -> String {
         let scheme = if self.spec.tls.is_some() { "rediss" } else { "redis" };
-        format!("{scheme}://localhost:{}", self.spec.ports.sentinel)
+        format!("{scheme}://localhost:{}", self.spec.ports.sentinel())
     }
 
     /// The snapshot prefix in a destination, without a leading slash: the destination's path, then system and region.

@@ -3,15 +3,13 @@
 //! DNS, the assessment, the runbooks and `recover plan` all read this order, so that clients go to the region that is
 //! promoted.
 
-use super::extensions::Extensions;
 use super::units::Percent;
 use super::{Blueprint, Region, raw};
 
 /// The parts of a blueprint that decide which region takes over.
 #[derive(Clone, Copy)]
-pub(crate) struct FailoverOrder<'a, 'e> {
+pub(crate) struct FailoverOrder<'a> {
     spec: &'a raw::Blueprint,
-    extensions: &'e Extensions,
     /// The running regions: the primary first, the others by name.
     regions: &'a [Region],
 }
@@ -28,13 +26,9 @@ struct TakeoverRank {
     position: usize,
 }
 
-impl<'a, 'e> FailoverOrder<'a, 'e> {
-    pub(crate) const fn new(spec: &'a raw::Blueprint, extensions: &'e Extensions, regions: &'a [Region]) -> Self {
-        Self {
-            spec,
-            extensions,
-            regions,
-        }
+impl<'a> FailoverOrder<'a> {
+    pub(crate) const fn new(spec: &'a raw::Blueprint, regions: &'a [Region]) -> Self {
+        Self { spec, regions }
     }
 
     /// The regions that get the clients of `from`, in order. A region with `traffic: 0%` gets none.
@@ -87,7 +81,7 @@ impl<'a, 'e> FailoverOrder<'a, 'e> {
     }
 
     fn rank(self, from: &Region, to: &Region) -> TakeoverRank {
-        let listed = self.extensions.failover_to(&from.name);
+        let listed = self.spec.failover_to(&from.name);
         // Only the loss of the primary region promotes a database.
         let missing_databases = if from.is_primary() {
             self.missing_databases(to).len()
@@ -115,22 +109,22 @@ impl raw::Region {
     }
 }
 
-impl Extensions {
+impl raw::Blueprint {
     /// The field `failoverTo` of a region, as written.
     pub(crate) fn failover_to(&self, region: &str) -> &[String] {
-        self.regions.get(region).map_or(&[], |own| &own.failover_to)
+        self.written_region(region).map_or(&[], |own| &own.failover_to)
     }
 }
 
 impl Blueprint {
-    pub(crate) fn failover_order(&self) -> FailoverOrder<'_, '_> {
-        FailoverOrder::new(&self.spec, &self.extensions, &self.regions)
+    pub(crate) fn failover_order(&self) -> FailoverOrder<'_> {
+        FailoverOrder::new(&self.spec, &self.regions)
     }
 
     /// The reserve region to build in place of `lost`: the first in its `failoverTo`, or else the first by name.
     pub(crate) fn first_reserve(&self, lost: &str) -> Option<&str> {
         let reserves = &self.spec.reserve_regions;
-        let mut listed = self.extensions.failover_to(lost).iter();
+        let mut listed = self.spec.failover_to(lost).iter();
         let first_listed = listed.find(|name| reserves.contains_key(*name));
         first_listed.or_else(|| reserves.keys().next()).map(String::as_str)
     }

@@ -1,8 +1,5 @@
 //! The field `postgres.NAME.fence`, and the names that the fence's parts share.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-
 use super::{Blueprint, Postgres, Region, raw};
 
 /// The sidecar of the pool, and the name of its port.
@@ -14,28 +11,6 @@ pub(crate) const METRICS_PORT: u16 = 9189;
 pub(crate) const REQUEST: (u64, u64) = (20, 32);
 /// The PostgreSQL parameter in which a server says which cluster and region it belongs to.
 pub(crate) const SITE_PARAMETER: &str = "hagen.site";
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default)]
-pub(crate) struct PostgresExtensions {
-    /// Whether the pool polls the other regions, and refuses clients once another region is promoted. This works
-    /// without hagen running. It needs Kubernetes and a pool, and has no effect without `crossRegion`. Default: false.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) fence: Option<bool>,
-    /// Native fields of a cluster under CloudNativePG, which are merged into the objects that hagen renders.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [{"spec": {"affinity": {"nodeSelector": {"pool": "data"}}}}]))]
-    pub(crate) kubernetes: Option<super::cluster_spec::CnpgBlock>,
-    /// The PostgreSQL server that has the data today. While this is set, the services connect to that server.
-    /// `hagen recover plan --migrate` copies the data into this cluster, and then removes the field.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [{"host": "old-db", "password": {"secret": "old-db", "key": "password"}}]))]
-    pub(crate) migrate_from: Option<super::migration::MigrationSource>,
-    pub(crate) backup: super::cluster_spec::ArchiveExtensions,
-    // The released struct cannot tell these two from their defaults.
-    pub(crate) version: Option<u32>,
-    pub(crate) replication: Option<raw::Replication>,
-}
 
 impl Postgres {
     /// Why the cluster cannot have a fence, and what to do instead.
@@ -82,7 +57,7 @@ impl Postgres {
 impl Blueprint {
     /// A survivor keeps its `crossRegion`, and with it the fence, so it still answers the lost region.
     pub(crate) fn has_fence(&self, cluster: &Postgres) -> bool {
-        cluster.spec.cross_region.is_some() && self.extensions.written_fence(&cluster.name) == Some(true)
+        cluster.spec.cross_region.is_some() && cluster.spec.fence == Some(true)
     }
 
     /// Names this database of this environment, alike in all regions.

@@ -23,7 +23,7 @@ impl raw::Blueprint {
     pub(crate) fn balances_globally(&self, service: &raw::Service) -> bool {
         self.creates_cloud_run(service)
             && service.exposure == raw::Exposure::Public
-            && self.edge.ingress == raw::Ingress::GoogleGlobal
+            && self.edge.ingress() == raw::Ingress::GoogleGlobal
     }
 
     /// Whether the system is only Cloud Run and Memorystore. It then has no cluster, no host and no database to

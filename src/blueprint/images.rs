@@ -1,56 +1,11 @@
 //! The images of a blueprint, and the registry from which each region pulls them.
 
-use std::collections::BTreeMap;
-
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-
-use super::raw::{ConsensusKind, Image, RegistryPrefix};
+use super::raw::{self, ConsensusKind, Image, RegistryPrefix};
 use super::{Blueprint, Postgres, Redis, Region, Service, cloudnative};
 use crate::document::Path;
 use crate::path;
 
 const DOCKER_HUB: &str = "docker.io";
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default)]
-pub(crate) struct RegionExtensions {
-    /// The registries that this region pulls from. If an image starts with a key, the value replaces that prefix; the
-    /// longest key wins. Tags and digests do not change. You must replicate the images yourself.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("examples" = [{"registry.example.com": "eu.registry.example.com"}]))]
-    pub(crate) registries: BTreeMap<RegistryPrefix, RegistryPrefix>,
-    /// Whether the nodes have the label `topology.kubernetes.io/zone`. With `false`, the region has one zone: no pod
-    /// asks for a zone, and `zones` defaults to the region's name. Default: true, or false for a `singleSite` without
-    /// `zones`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) zone_labels: Option<bool>,
-    /// Whether the region is one site by design, such as one server room. The general RTO and RPO then do not cover
-    /// the loss of its zone; an objective under `scenarios.zone-loss` still applies. List at most one zone.
-    /// Default: false.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) single_site: Option<bool>,
-    /// The regions that take over if this one is lost, in order. DNS, `hagen assess`, the runbooks and `hagen recover`
-    /// use this order. Regions that you do not list follow as a last resort, and a region that cannot serve is passed
-    /// over. Default: the primary region, then the others by name.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(length(max = 100), extend("examples" = [["eu-west-1"]]))]
-    pub(crate) failover_to: Vec<String>,
-    /// The restriction of the load balancers through which other regions reach PostgreSQL on Kubernetes. Without it,
-    /// they are internal only if `provider` is `aws`, `gcp` or `azure`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [{"sourceRanges": ["10.0.0.0/8"]}]))]
-    pub(crate) database_load_balancer: Option<super::database_balancer::DatabaseBalancer>,
-}
-
-impl RegionExtensions {
-    /// The key of `registries` that applies to an image, and the address that results.
-    pub(crate) fn mirrored_image(&self, image: &str) -> Option<(&RegistryPrefix, String)> {
-        // A longer prefix of the same image sorts later.
-        let mut longest_first = self.registries.iter().rev();
-        longest_first.find_map(|(from, to)| Some((from, format!("{to}{}", strip_registry(image, from.as_str())?))))
-    }
-}
 
 /// The host of an image. A first segment that is not a host is an account at Docker Hub.
 pub(crate) fn registry_host(image: &str) -> &str {
@@ -121,13 +76,21 @@ impl Service {
     }
 }
 
+impl raw::Region {
+    /// The key of `registries` that applies to an image, and the address that results.
+    pub(crate) fn mirrored_image(&self, image: &str) -> Option<(&RegistryPrefix, String)> {
+        // A longer prefix of the same image sorts later.
+        let mut longest_first = self.registries.iter().rev();
+        longest_first.find_map(|(from, to)| Some((from, format!("{to}{}", strip_registry(image, from.as_str())?))))
+    }
+}
+
 impl Blueprint {
     /// The address from which a region pulls an image.
     pub(crate) fn image_in(&self, region: &Region, image: &str) -> String {
         let mirrored = self
-            .extensions
-            .regions
-            .get(&region.name)
+            .spec
+            .written_region(&region.name)
             .and_then(|own| own.mirrored_image(image));
         mirrored.map_or_else(|| image.to_owned(), |(_, address)| address)
     }

@@ -12,8 +12,10 @@ mod stopped;
 
 use std::collections::{BTreeSet, HashSet};
 
+use serde::Deserialize;
+
 use super::schema::FOLLOWS;
-use super::{Blueprint, extensions, resolve, validate};
+use super::{Blueprint, raw, resolve, validate};
 use crate::diagnostics::{Diagnostic, Level, Place, SideTable, limit};
 use crate::document::merge::{Merge, conflicts};
 use crate::document::node::{Node, NodeKind};
@@ -389,11 +391,10 @@ impl Files {
 }
 
 fn deserialize_and_resolve(document: &Document, environment: Option<&str>) -> (Option<Blueprint>, Vec<Diagnostic>) {
-    match extensions::deserialize(&document.root) {
-        Ok((spec, extensions)) => {
+    match raw::Blueprint::deserialize(&document.root) {
+        Ok(spec) => {
             let of_jobs = resolve::jobs::check_written_replicas(&spec, document);
-            let (blueprint, mut problems) =
-                resolve::resolve_extended(spec, extensions, environment.map(str::to_owned), &[]);
+            let (blueprint, mut problems) = resolve::resolve(spec, environment.map(str::to_owned), &[]);
             let blueprint = blueprint.filter(|_| of_jobs.is_empty());
             problems.extend(of_jobs);
             problems.extend(blueprint.as_ref().and_then(check_not_empty));
@@ -444,7 +445,7 @@ fn check_not_empty(blueprint: &Blueprint) -> Option<Diagnostic> {
         Place::Key(Path::root().key("regions")),
         "nothing runs in these regions",
     );
-    (empty && blueprint.extensions.stores.is_empty()).then(|| {
+    (empty && blueprint.spec.stores.is_empty()).then(|| {
         problem
             .because("the blueprint has no `services`, `postgres` or `redis`, so there is almost nothing to render")
             .fix(
@@ -468,10 +469,10 @@ fn resolve_repaired(
     else {
         return Vec::new();
     };
-    let Ok((spec, extensions)) = extensions::deserialize(root) else {
+    let Ok(spec) = raw::Blueprint::deserialize(root) else {
         return Vec::new();
     };
-    let (_, problems) = resolve::resolve_extended(spec, extensions, None, &repaired.dropped);
+    let (_, problems) = resolve::resolve(spec, None, &repaired.dropped);
     let stand_ins: BTreeSet<&Path> = repaired.stand_ins.iter().collect();
     let dropped: BTreeSet<&Path> = repaired.dropped.iter().collect();
     // Ancestors are prefixes of a path; descendants directly follow it in sort order.

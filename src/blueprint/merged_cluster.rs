@@ -1,15 +1,13 @@
 //! A CloudNativePG Cluster as it will run: hagen's fields and defaults, with its `kubernetes` block laid over them.
 //!
 //! Resolution copies the facts that have a field, such as `replication`, into the resolved cluster. This view answers
-//! the rest, because the released [`Postgres`] cannot hold the block.
+//! the rest.
 
 use std::sync::LazyLock;
 
 use super::cloudnative::{self, PASSWORD, REPLICATION};
-use super::cluster_spec::{ArchiveExtensions, BackupObject, CnpgBlock, KeptGroup};
 use super::cron::schedule_gap;
-use super::extensions::Extensions;
-use super::fence::PostgresExtensions;
+use super::raw::cluster_spec::{BackupObject, CnpgBlock, KeptGroup};
 use super::raw::{self, ObjectName, Replication, SecretRef};
 use super::units::Duration;
 use super::{Blueprint, Postgres};
@@ -21,7 +19,6 @@ use crate::kubernetes::tree::array_or_empty;
 const SWITCHOVER_DELAY: u64 = 60;
 const OPERATOR_SWITCHOVER_DELAY: u64 = 3600;
 
-static NO_EXTENSIONS: LazyLock<PostgresExtensions> = LazyLock::new(PostgresExtensions::default);
 static NO_BLOCK: LazyLock<CnpgBlock> = LazyLock::new(CnpgBlock::default);
 
 #[derive(Clone, Copy)]
@@ -29,23 +26,19 @@ pub(crate) struct MergedCluster<'a> {
     pub(crate) cluster: &'a Postgres,
     /// Empty if the blueprint has none.
     pub(crate) block: &'a CnpgBlock,
-    /// The fields of `backup` as they are written.
-    pub(crate) archive: &'a ArchiveExtensions,
-    written_replication: Option<Replication>,
-    written_version: Option<u32>,
+    /// The fields as they are written, before resolution has copied facts into them.
+    written: &'a raw::Postgres,
     /// `None` until the blueprint is resolved.
     pub(super) namespace: Option<&'a str>,
 }
 
-impl Extensions {
+impl raw::Blueprint {
     pub(crate) fn merged_cluster<'a>(&'a self, cluster: &'a Postgres) -> MergedCluster<'a> {
-        let own = self.postgres.get(cluster.name.as_str()).unwrap_or(&NO_EXTENSIONS);
+        let written = self.postgres.get(cluster.name.as_str()).unwrap_or(&cluster.spec);
         MergedCluster {
             cluster,
-            block: own.kubernetes.as_ref().unwrap_or(&NO_BLOCK),
-            archive: &own.backup,
-            written_replication: own.replication,
-            written_version: own.version,
+            block: written.kubernetes.as_ref().unwrap_or(&NO_BLOCK),
+            written,
             namespace: None,
         }
     }
@@ -55,7 +48,7 @@ impl Blueprint {
     pub(crate) fn merged_cluster<'a>(&'a self, cluster: &'a Postgres) -> MergedCluster<'a> {
         MergedCluster {
             namespace: Some(&self.namespace),
-            ..self.extensions.merged_cluster(cluster)
+            ..self.spec.merged_cluster(cluster)
         }
     }
 
@@ -96,6 +89,16 @@ impl Blueprint {
 }
 
 impl<'a> MergedCluster<'a> {
+    /// The section `backup` as it is written.
+    pub(crate) const fn written_backup(self) -> Option<&'a raw::PostgresBackup> {
+        self.written.backup.as_ref()
+    }
+
+    /// The field `backup.path`.
+    pub(crate) fn own_archive_path(self) -> Option<&'a str> {
+        self.written_backup()?.path.as_deref()
+    }
+
     pub(crate) fn keeps(self, group: KeptGroup) -> bool {
         self.block.keeps(group)
     }
@@ -181,7 +184,7 @@ impl<'a> MergedCluster<'a> {
 
     /// The path in a bucket below which every region and generation has its directory. It has no trailing slash.
     pub(crate) fn archive_path(self, system: &str, destination: &raw::Destination) -> String {
-        if let Some(path) = &self.archive.path {
+        if let Some(path) = self.own_archive_path() {
             return path.trim_end_matches('/').to_owned();
         }
         let base = destination.path.as_ref().map_or("", |path| path.as_str());
@@ -199,7 +202,7 @@ impl<'a> MergedCluster<'a> {
 
     /// The directory of a region's archive in one generation.
     pub(crate) fn server_name_in(self, region: &str, generation: u32) -> String {
-        let stem = match self.archive.server_names.get(region) {
+        let stem = match self.written_backup().and_then(|backup| backup.server_names.get(region)) {
             Some(written) => written.0.clone(),
             None => self.cluster.default_server_stem(region),
         };
@@ -232,13 +235,13 @@ impl<'a> MergedCluster<'a> {
     /// Whether the ObjectStore has no retention policy, so that nothing expires.
     pub(crate) fn keeps_backups_forever(self) -> bool {
         self.keeps(KeptGroup::Settings)
-            && self.archive.retention.is_none()
+            && self.written_backup().is_none_or(|backup| backup.retention.is_none())
             && self.block.object_store.spec.field("retentionPolicy").is_null()
     }
 
     /// Whether the block, and not the field `replication`, decides when a commit is acknowledged.
     pub(crate) fn keeps_replication(self) -> bool {
-        self.keeps(KeptGroup::Settings) && self.written_replication.is_none()
+        self.keeps(KeptGroup::Settings) && self.written.replication.is_none()
     }
 
     /// Whether the operator promotes only a standby that is known to have every confirmed commit (F-CN-122).
@@ -246,7 +249,7 @@ impl<'a> MergedCluster<'a> {
         if self.keeps_replication() {
             return self.block.spec.at("postgresql.synchronous.failoverQuorum") == true;
         }
-        match self.cluster.spec.replication {
+        match self.cluster.spec.replication() {
             Replication::Asynchronous => false,
             Replication::Synchronous => self.cluster.targets.rpo.is_some_and(|rpo| rpo.millis() == 0),
             Replication::SynchronousStrict | Replication::Quorum => true,
@@ -274,7 +277,7 @@ impl<'a> MergedCluster<'a> {
     /// The resolved cluster already has that image, so the image as it is `written` decides.
     pub(crate) fn assumes_version(self, written: &raw::Postgres) -> bool {
         let has_catalog = self.block.spec.field("imageCatalogRef").is_object();
-        let is_known = written.image.is_some() || has_catalog || self.written_version.is_some();
+        let is_known = written.image.is_some() || has_catalog || written.version.is_some();
         !is_known && self.cluster.spec.cluster_id().is_some() && !self.keeps(KeptGroup::Pods)
     }
 

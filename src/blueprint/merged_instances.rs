@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use super::Region;
-use super::cluster_spec::KeptGroup;
-use super::declared_stores::{DeclaredStore, FailoverMode, RunBy, SpreadRule, StoreSpread};
 use super::merged_cluster::MergedCluster;
-use super::observed_instances::FailingPart;
-use super::pod_place::PodPlace;
+use super::raw::cluster_spec::CnpgBlock;
+use super::raw::cluster_spec::KeptGroup;
+use super::raw::declared_stores::{DeclaredStore, FailoverMode, RunBy, SpreadRule, StoreSpread};
+use super::raw::observed_instances::FailingPart;
+use super::raw::pod_place::PodPlace;
 use crate::document::{Node, Path};
 use crate::kubernetes::cloudnative_instances::{instance_labels, instance_scheduling, listed_hosts};
 use crate::kubernetes::node_selection::is_zone;
@@ -199,4 +200,15 @@ fn most_in_one<'a>(names: impl Iterator<Item = &'a str>) -> usize {
         *counts.entry(name).or_insert(0) += 1;
     }
     counts.into_values().max().unwrap_or(0)
+}
+
+impl CnpgBlock {
+    /// The allowed nodes in each zone of a region, if the blueprint counts any there.
+    pub(crate) fn counted_nodes<'r>(&self, region: &'r Region) -> Option<BTreeMap<&'r str, usize>> {
+        let zones = region.spec.zones.iter();
+        let counted: BTreeMap<_, _> = zones
+            .filter_map(|zone| Some((zone.as_str(), *self.eligible_nodes.get(zone)? as usize)))
+            .collect();
+        (!counted.is_empty()).then_some(counted)
+    }
 }

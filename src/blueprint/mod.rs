@@ -4,22 +4,14 @@
 //! defaults that depend on other fields filled in, targets found. Whatever was derived is listed in
 //! [`Blueprint::derived`] with its reason. Nothing here reads a file or renders anything.
 
-pub(crate) mod accepted_risks;
-pub(crate) mod account;
 mod addresses;
 pub(crate) mod backup_sets;
-pub(crate) mod block;
+pub(crate) mod block_layers;
 pub mod budget;
 pub(crate) mod cloudnative;
-pub(crate) mod cluster_nodes;
-pub(crate) mod cluster_spec;
 pub(crate) mod database_balancer;
-pub(crate) mod declared_stores;
 pub mod dns;
-pub(crate) mod doubts;
-pub(crate) mod edge;
 pub mod explain;
-pub(crate) mod extensions;
 pub(crate) mod failover_order;
 pub(crate) mod fence;
 pub(crate) mod google;
@@ -33,21 +25,17 @@ pub(crate) mod migration;
 pub(crate) mod modules;
 pub(crate) mod monitoring;
 pub mod names;
-pub(crate) mod observed_instances;
 pub mod parameters;
 pub mod placement;
 pub(crate) mod pod_fields;
-pub(crate) mod pod_place;
 pub(crate) mod pod_security;
 pub(crate) mod postgres_settings;
 pub(crate) mod probes;
 pub(crate) mod programs;
 pub(crate) mod published_images;
 pub mod raw;
-mod redis_access;
 pub(crate) mod redis_commands;
 pub(crate) mod redis_failover;
-pub(crate) mod redis_layout;
 pub(crate) mod redis_router;
 pub(crate) mod redis_topology;
 pub(crate) mod region_names;
@@ -56,15 +44,12 @@ pub mod resolve;
 pub mod resolved;
 pub mod schema;
 pub(crate) mod schema_form;
-pub(crate) mod secret_entries;
 pub(crate) mod storage;
 pub(crate) mod strategy;
 pub(crate) mod switch_needs;
-pub(crate) mod unknown_settings;
 pub mod validate;
 pub(crate) mod vendor;
 pub mod version;
-pub(crate) mod volume_claims;
 
 mod backends;
 mod backups;
@@ -72,10 +57,10 @@ mod datastore;
 mod external;
 mod item_ref;
 pub(crate) mod offer;
+mod printed_defaults;
 mod runtime;
 pub mod service;
 mod store_defaults;
-mod unwritten_health_paths;
 mod zone_labels;
 
 use std::collections::BTreeMap;
@@ -90,7 +75,10 @@ pub use service::{Need, NeedTarget, Service};
 /// The suffix of a placeholder host address. This domain never resolves (RFC 2606).
 pub(crate) const UNKNOWN_HOST: &str = ".invalid";
 
-use pod_security::PodSecurityLevel;
+use raw::PodSecurityLevel;
+use raw::secret_entries::SecretEntry;
+use raw::secret_entries::{RemoteRef, SecretKeySource};
+use raw::{ObjectName, SecretRef};
 use units::{Duration, Percent};
 
 /// A resolved blueprint.
@@ -98,8 +86,6 @@ use units::{Duration, Percent};
 pub struct Blueprint {
     /// The fields as written, with constant defaults.
     pub spec: raw::Blueprint,
-    /// The written fields that the released structs of `spec` cannot hold.
-    extensions: extensions::Extensions,
     /// The environment that was chosen, if any.
     pub environment: Option<String>,
     /// The system's name.
@@ -260,7 +246,7 @@ impl Blueprint {
         } else {
             PodSecurityLevel::Restricted
         };
-        self.extensions.platform.pod_security.unwrap_or(usual)
+        self.spec.platform.pod_security.unwrap_or(usual)
     }
 
     /// The region of that name.
@@ -337,5 +323,28 @@ impl Blueprint {
                     .filter_map(|(_, store)| store.objectives.as_ref()),
             );
         spec.objectives.scenarios.contains_key(&scenario) || narrower.any(|tier| tier.scenarios.contains_key(&scenario))
+    }
+
+    pub(crate) const fn secret_entries(&self) -> &BTreeMap<ObjectName, SecretEntry> {
+        &self.spec.platform.secrets.entries
+    }
+
+    pub(crate) fn secret_key_source(&self, secret: &str, key: &str) -> SecretKeySource {
+        match self.secret_entries().get(secret) {
+            Some(entry) => entry.fields().key_source(key),
+            None => SecretKeySource::Store(RemoteRef {
+                key: secret.to_owned(),
+                property: Some(key.to_owned()),
+                version: None,
+            }),
+        }
+    }
+
+    /// The one place in the store that holds a key.
+    pub(crate) fn remote_ref(&self, reference: &SecretRef) -> Option<RemoteRef> {
+        match self.secret_key_source(reference.secret.as_str(), &reference.key) {
+            SecretKeySource::Store(place) => Some(place),
+            SecretKeySource::Indirect | SecretKeySource::Missing => None,
+        }
     }
 }

@@ -7,7 +7,7 @@
 
 mod stated;
 
-use super::redis_layout::ShardEntries;
+use super::raw::redis_layout::ShardEntries;
 use super::{Blueprint, Redis, Region, names, raw};
 
 /// All hash slots of a Redis Cluster (F-RD-10).
@@ -170,7 +170,7 @@ fn place_sentinels(redis: &Redis, region: &Region, layout: &[ShardEntries]) -> V
             name: node.name,
             zone: node.zone,
             address: node.address,
-            port: node.ports.sentinel,
+            port: node.ports.sentinel(),
             data: node.data,
             config: node.config,
         };
@@ -182,7 +182,7 @@ fn place_sentinels(redis: &Redis, region: &Region, layout: &[ShardEntries]) -> V
             name: name.to_string(),
             zone: host.zone.clone(),
             address: Some(host.address.canonical()),
-            port: host.ports.unwrap_or(spec.ports).sentinel,
+            port: host.ports.unwrap_or(spec.ports).sentinel(),
             data: directories.data.to_string(),
             config: directories.config.to_string(),
         }
@@ -249,7 +249,7 @@ impl RedisPlacement<'_> {
     /// All primaries, then the first replica of each shard, and so on.
     fn positions(&self) -> impl Iterator<Item = NodePosition> {
         let shards = self.spec.shards();
-        (0..shards * (1 + self.spec.replicas_per_shard)).map(move |index| NodePosition {
+        (0..shards * (1 + self.spec.replicas_per_shard())).map(move |index| NodePosition {
             index: index as usize,
             shard: index % shards,
             rank: index / shards,
@@ -394,18 +394,18 @@ fn swap_hosts(nodes: &mut [Node], current: usize, other: usize) {
 impl Blueprint {
     /// The nodes of a Redis in a region, in the order of their index.
     pub(crate) fn redis_nodes(&self, redis: &Redis, region: &Region) -> Vec<Node> {
-        let layout = self.extensions().redis_layout(&redis.name, &region.name);
+        let layout = redis.spec.layout_in(&region.name);
         redis.placement(region).nodes(layout)
     }
 
     /// The sentinels of a Redis in a region; none in cluster mode.
     pub(crate) fn redis_sentinels(&self, redis: &Redis, region: &Region) -> Vec<Sentinel> {
-        place_sentinels(redis, region, self.extensions().redis_layout(&redis.name, &region.name))
+        place_sentinels(redis, region, redis.spec.layout_in(&region.name))
     }
 
     /// Whether the field `layout` decides where the nodes are.
     pub(crate) fn has_redis_layout(&self, redis: &Redis, region: &Region) -> bool {
-        let layout = self.extensions().redis_layout(&redis.name, &region.name);
+        let layout = redis.spec.layout_in(&region.name);
         redis.placement(region).can_use(layout)
     }
 }
@@ -453,7 +453,7 @@ mod tests {
             hosts.join(", ")
         );
         let spec: raw::Blueprint = serde_yaml::from_str(&text).unwrap_or_else(|e| panic!("{e}\n{text}"));
-        let (blueprint, problems) = resolve::resolve(spec, None);
+        let (blueprint, problems) = resolve::resolve(spec, None, &[]);
         blueprint.unwrap_or_else(|| panic!("{problems:#?}"))
     }
 

@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 
 use serde_json::{Map, Value};
 
-use super::block::KeptPart;
-use super::block::layers::MergedBlock;
+use super::block_layers::MergedBlock;
 use super::raw::WorkloadKind;
+use super::raw::block::KeptPart;
 use super::{Need, NeedTarget, Region, Service};
 use crate::document::Path;
 use crate::kubernetes::tree::array_or_empty;

@@ -1,9 +1,8 @@
 //! Checks a pod against a level of the Kubernetes Pod Security Standards.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::raw::PodSecurityLevel::{self, Baseline, Privileged, Restricted};
 use crate::document::Path;
 use crate::kubernetes::tree::array_or_empty;
 use crate::path;
@@ -56,20 +55,6 @@ const RESTRICTED_VOLUME_FIELDS: [&str; 10] = [
     "projected",
     "secret",
 ];
-
-/// A level of the Pod Security Standards.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum PodSecurityLevel {
-    /// Pods must not run as root, and must drop their capabilities.
-    Restricted,
-    /// Pods may run as root, but get no access to their node.
-    Baseline,
-    /// Everything is allowed.
-    Privileged,
-}
-
-use PodSecurityLevel::{Baseline, Privileged, Restricted};
 
 impl PodSecurityLevel {
     pub(crate) const fn name(self) -> &'static str {
@@ -179,7 +164,7 @@ impl SecurityCheck {
             .iter()
             .any(|port| port["hostPort"].as_i64() > Some(0));
         self.forbid(has_host_port, at, "ports", Privileged);
-        for probe in super::block::PROBES {
+        for probe in super::raw::block::PROBES {
             let names_host = |handler: &str| is_unlisted(&container[probe][handler]["host"], &[""]);
             self.forbid(names_host("httpGet") || names_host("tcpSocket"), at, probe, Privileged);
         }

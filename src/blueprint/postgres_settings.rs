@@ -27,7 +27,7 @@ pub(crate) fn parameter_path(cluster: &Postgres, name: &str) -> Path {
 /// The field that decides whether a commit waits for a standby.
 pub(crate) fn replication_path(merged: MergedCluster<'_>) -> Path {
     let at = path!["postgres", merged.cluster.name];
-    if !merged.keeps_replication() || !merged.cluster.spec.replication.is_synchronous() {
+    if !merged.keeps_replication() || !merged.cluster.spec.replication().is_synchronous() {
         return at.key("replication");
     }
 
@@ -46,7 +46,7 @@ pub(crate) fn archive_timeout(cluster: &Postgres, backup: &PostgresBackup) -> (P
         Some(timeout) => (parameter_path(cluster, NAME), timeout),
         None => (
             path!["postgres", cluster.name, "backup", "archiveTimeout"],
-            backup.archive_timeout,
+            backup.archive_timeout(),
         ),
     }
 }

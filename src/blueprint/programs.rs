@@ -168,7 +168,7 @@ pub(crate) fn postgres_programs(cluster: &Postgres, region: &Region) -> Vec<Inst
             (router.port, "HAProxy, to the primary", at.key("port")),
             (router.replica_port, "HAProxy, to replicas", at.key("replicaPort")),
         ];
-        if spec.replication.is_synchronous() {
+        if spec.replication().is_synchronous() {
             ports.push((router.sync_port, "HAProxy, to synchronous standbys", at.key("syncPort")));
         }
         ports.push((router.metrics_port, "HAProxy's metrics", at.key("metricsPort")));

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::extensions::Extensions;
+use super::raw;
 
 /// Commands that can block the server, delete keys or reveal what other clients do.
 pub(crate) const DATA_COMMANDS: &[&str] = &[
@@ -52,14 +52,10 @@ pub(crate) fn find_withheld_command(written: &str) -> Option<&'static str> {
     withheld_commands().find(|command| *command == name)
 }
 
-impl Extensions {
-    /// The commands of `auth.allowCommands` by their names in the ACL.
-    pub(crate) fn allowed_redis_commands(&self, name: &str) -> BTreeSet<&'static str> {
-        let written = self
-            .redis
-            .get(name)
-            .into_iter()
-            .flat_map(|own| &own.auth.allow_commands);
+impl raw::RedisAuth {
+    /// The commands of `allowCommands` by their names in the ACL.
+    pub(crate) fn allowed_commands(&self) -> BTreeSet<&'static str> {
+        let written = self.allow_commands.iter();
         written.filter_map(|command| find_withheld_command(command)).collect()
     }
 }

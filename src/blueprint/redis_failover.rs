@@ -28,9 +28,9 @@ impl RedisTimers {
             .is_sentinel()
             .then(|| spec.sentinel.clone().unwrap_or_default().failover_timeout);
         Self {
-            timeout: spec.node_timeout,
+            timeout: spec.node_timeout(),
             sentinel_retry,
-            replicas: spec.replicas_per_shard,
+            replicas: spec.replicas_per_shard(),
         }
     }
 

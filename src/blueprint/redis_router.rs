@@ -2,9 +2,7 @@
 //!
 //! This file decides whether it runs, and has the timers that the configuration and `assess` share (X-RD-30).
 
-use super::extensions::Extensions;
 use super::published_images::PublishedImage;
-use super::redis_access::RedisRouter;
 use super::redis_failover::RedisTimers;
 use super::units::Duration;
 use super::{Blueprint, ItemRef, Redis, raw};
@@ -63,39 +61,31 @@ fn names_address(text: &str) -> bool {
     ["{host}", "{port}", "{url}"].iter().any(|name| text.contains(name))
 }
 
-impl Extensions {
-    fn redis_router(&self, name: &str) -> Option<&RedisRouter> {
-        self.redis.get(name)?.router.as_ref()
-    }
-
+impl raw::Blueprint {
     /// Versions without a router refused a request for one address, so none of their blueprints gets one by default.
-    pub(crate) fn has_redis_router(&self, spec: &raw::Blueprint, name: &str) -> bool {
-        if !spec.redis.get(name).is_some_and(supports_router) {
+    pub(crate) fn has_redis_router(&self, name: &str) -> bool {
+        let Some(redis) = self.redis.get(name).filter(|redis| supports_router(redis)) else {
             return false;
-        }
-        if let Some(enabled) = self.redis_router(name).and_then(|router| router.enabled) {
-            return enabled;
-        }
-
-        single_address_client(spec, name).is_some()
+        };
+        let written = redis.router.as_ref().and_then(|router| router.enabled);
+        written.unwrap_or_else(|| single_address_client(self, name).is_some())
     }
 }
 
 impl Blueprint {
     /// Each Redis that has no single address only because `topology` is not set.
     pub(crate) fn clusters_by_default(&self) -> impl Iterator<Item = &Redis> {
-        let topologies = &self.extensions().redis_topologies;
         let all = self.redis.iter();
-        all.filter(|redis| redis.is_self_hosted() && topologies.is_unwritten(&redis.name))
+        all.filter(|redis| redis.is_self_hosted() && redis.spec.topology.is_none())
     }
 
     pub(crate) fn has_redis_router(&self, redis: &Redis) -> bool {
-        self.extensions().has_redis_router(&self.spec, &redis.name)
+        self.spec.has_redis_router(&redis.name)
     }
 
     /// The image of the router, if the Redis has a router.
-    pub(crate) fn redis_router_image(&self, redis: &Redis) -> Option<&str> {
-        let router = self.extensions().redis_router(&redis.name);
+    pub(crate) fn redis_router_image<'a>(&self, redis: &'a Redis) -> Option<&'a str> {
+        let router = redis.spec.router.as_ref();
         let image = match router.and_then(|router| router.image.as_ref()) {
             Some(image) => image.as_str(),
             None => PublishedImage::Haproxy.image(),

@@ -66,7 +66,6 @@ mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::extensions::Extensions;
 use super::{Blueprint, Derived, Region, Service, raw, version};
 use crate::diagnostics::limit::BoundedProblems;
 use crate::diagnostics::{Diagnostic, Place};
@@ -75,7 +74,6 @@ use crate::document::Path;
 /// The state of resolution and the problems found so far.
 pub(super) struct Resolver<'a> {
     pub(super) spec: &'a raw::Blueprint,
-    pub(super) extensions: &'a Extensions,
     pub(super) waits: waits::NeedTimeoutIndex<'a>,
     pub(super) regions: Vec<Region>,
     pub(super) derived: BTreeMap<String, Derived>,
@@ -127,7 +125,7 @@ impl Resolver<'_> {
     }
 
     fn dns_records(&self) -> Vec<super::dns::Record<'_>> {
-        super::dns::records_in_order(self.spec, self.extensions, &self.regions)
+        super::dns::records(self.spec, &self.regions)
     }
 
     fn record_derived(&mut self, path: &Path, value: impl ToString, because: impl Into<String>) {
@@ -168,39 +166,31 @@ fn index_callers(services: &[Service]) -> BTreeMap<String, Vec<usize>> {
     callers
 }
 
-/// Resolves a blueprint. With problems of level error there is no blueprint.
-pub fn resolve(spec: raw::Blueprint, environment: Option<String>) -> (Option<Blueprint>, Vec<Diagnostic>) {
-    resolve_read(spec, environment, &[])
-}
-
-/// Resolves a blueprint from which the invalid values at `dropped` were removed.
-pub fn resolve_read(
-    spec: raw::Blueprint,
-    environment: Option<String>,
-    dropped: &[Path],
-) -> (Option<Blueprint>, Vec<Diagnostic>) {
-    resolve_extended(spec, Extensions::default(), environment, dropped)
-}
-
-/// Resolves the whole language. The public functions above take only the released structs.
-pub(crate) fn resolve_extended(
+/// Resolves a blueprint from which the invalid values at `dropped` were removed. With problems of level error there is
+/// no blueprint.
+pub(crate) fn resolve(
     mut spec: raw::Blueprint,
-    mut extensions: Extensions,
     environment: Option<String>,
     dropped: &[Path],
 ) -> (Option<Blueprint>, Vec<Diagnostic>) {
     if let Some(problem) = lost::check_surviving_primary(&spec) {
         return (None, vec![problem]);
     }
+    spec.fill_site_zones();
+    spec.edge.namespace = spec
+        .edge
+        .namespace
+        .take()
+        .or_else(|| spec.edge.gateway.namespace.clone());
     workloads::take_plain_variables(&mut spec);
-    blocks::remove_default_mounts(&mut spec, &extensions);
-    blocks::clear_replaced_variables(&mut spec, &mut extensions);
-    lost::remove_lost_regions(&mut spec, &extensions);
+    let needless_fields = standalone::take_needless_fields(&mut spec);
+    blocks::clear_replaced_variables(&mut spec);
+    lost::remove_lost_regions(&mut spec);
     strategies::split_reserve_regions(&mut spec);
     let mut derived = strategies::default_redis_regions(&mut spec);
-    derived.extend(default_images::fill_images(&mut spec, &extensions));
+    derived.extend(default_images::fill_images(&mut spec));
     derived.extend(hosted::apply_supabase_defaults(&mut spec));
-    derived.extend(super::dns::health::derive_paths(&mut spec, &extensions));
+    derived.extend(super::dns::health::derive_paths(&mut spec));
     let name = spec.metadata.name.to_string();
     let namespace = spec
         .platform
@@ -209,7 +199,6 @@ pub(crate) fn resolve_extended(
         .map_or_else(|| name.clone(), ToString::to_string);
     let mut resolver = Resolver {
         spec: &spec,
-        extensions: &extensions,
         waits: waits::index_timeouts(&spec),
         regions: Vec::new(),
         derived,
@@ -240,6 +229,7 @@ pub(crate) fn resolve_extended(
     resolver.check_fences(&postgres);
     resolver.check_follows(&postgres, &services);
     resolver.check_migrations(&postgres, &namespace);
+    resolver.problems.extend(needless_fields);
     let redis = resolver.resolve_redis();
     resolver.check_redis_layouts(&redis, environment.as_deref());
     let store_by_service = resolver.resolve_declared_stores();
@@ -285,7 +275,6 @@ pub(crate) fn resolve_extended(
     let callers = index_callers(&services);
     let blueprint = Blueprint {
         spec,
-        extensions,
         environment,
         name,
         namespace,

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::printed_defaults::with_defaults;
 use super::{Blueprint, Derived};
 use crate::document::quote::yaml_string;
 use crate::document::{Document, Path, Step};
@@ -50,11 +51,10 @@ pub fn written<'a>(document: &'a Document, path: &Path) -> Option<(&'a str, usiz
 }
 
 fn resolved_values(blueprint: &Blueprint) -> Value {
-    let mut value = serde_json::to_value(&blueprint.spec).unwrap_or_default();
+    let mut value = serde_json::to_value(with_defaults(&blueprint.spec)).unwrap_or_default();
     for (name, region) in &blueprint.spec.reserve_regions {
         value["regions"][name] = serde_json::to_value(region).unwrap_or_default();
     }
-    blueprint.extensions.merge_into(&mut value);
     for (path, derived) in &blueprint.derived {
         insert_derived(&mut value, path, derived);
     }

@@ -3,9 +3,11 @@
 
 use std::sync::LazyLock;
 
+use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
 
-use super::extensions;
+use super::raw;
+use super::schema_form::normalize_schema;
 
 /// The schema of a base blueprint, JSON Schema 2020-12.
 pub static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
@@ -29,7 +31,9 @@ pub fn overlay() -> Value {
 }
 
 fn build_schema(overlay: bool) -> Value {
-    let mut schema = extensions::language_schema();
+    let generator = SchemaSettings::draft2020_12().into_generator();
+    let mut schema = generator.into_root_schema_for::<raw::Blueprint>().to_value();
+    normalize_schema(&mut schema);
     if overlay {
         make_optional(&mut schema);
         schema["properties"][FOLLOWS] = follows_schema();

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::block::layers::ResolvedBlock;
+use super::block_layers::ResolvedBlock;
 use super::raw;
 use super::units::{Duration, Percent};
 use super::{ItemRef, Region, Targets};

@@ -1,7 +1,7 @@
 //! The values that follow from the written fields of a declared store.
 
-use super::declared_stores::{DeclaredStore, FailoverMode, ReplicationMode, RunBy};
-use super::pod_place::PodPlace;
+use super::raw::declared_stores::{DeclaredStore, FailoverMode, ReplicationMode, RunBy};
+use super::raw::pod_place::PodPlace;
 use super::vendor::Vendor;
 use super::{Blueprint, ItemRef, Region, Service};
 use crate::knowledge::engines::{EngineFamily, KnownEngine};
@@ -10,14 +10,11 @@ use crate::knowledge::keys::EngineHint;
 impl Blueprint {
     /// The entries of `stores`, by name.
     pub(crate) fn declared_stores(&self) -> impl Iterator<Item = (&str, &DeclaredStore)> {
-        self.extensions
-            .stores
-            .iter()
-            .map(|(name, store)| (name.as_str(), store))
+        self.spec.stores.iter().map(|(name, store)| (name.as_str(), store))
     }
 
     pub(crate) fn declared_store(&self, name: &str) -> Option<&DeclaredStore> {
-        self.extensions.stores.get(name)
+        self.spec.stores.get(name)
     }
 
     /// The store whose members are the pods of this service, with its name.

@@ -252,7 +252,7 @@ impl<'a> ManagedStore<'a> {
     pub(crate) fn standby_count(&self) -> u32 {
         match self.engine {
             StoreSpec::Postgres(own) => own.members.unwrap_or(2).saturating_sub(1),
-            StoreSpec::Redis(own) => own.replicas_per_shard,
+            StoreSpec::Redis(own) => own.replicas_per_shard(),
         }
     }
 

@@ -115,7 +115,7 @@ fn advise_roll(cluster: &Postgres, change: &mut Change) {
 
 /// In the strict mode, commits wait while the only standby is away.
 fn can_spare_a_member(cluster: &Postgres) -> bool {
-    let is_strict = cluster.spec.replication == Replication::SynchronousStrict;
+    let is_strict = cluster.spec.replication() == Replication::SynchronousStrict;
     cluster.spec.member_count() > 1 + u32::from(is_strict)
 }
 

@@ -57,7 +57,7 @@ fn object_rating(blueprint: &Blueprint, redis: &Redis, object: &Value) -> Option
         .as_str()
         .and_then(|shard| shard.parse::<u32>().ok());
     match (object["kind"].as_str()?, shard) {
-        ("StatefulSet", Some(shard)) if shard < redis.spec.shards() && redis.spec.replicas_per_shard == 0 => {
+        ("StatefulSet", Some(shard)) if shard < redis.spec.shards() && redis.spec.replicas_per_shard() == 0 => {
             Some(RiskRating::new(Risk::DataLoss, "the shard loses its last replica"))
         }
         ("StatefulSet", Some(_)) => Some(departing_node()),

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::naming::unique_name;
 use super::origins::Origins;
 use super::workload::ImportedWorkload;
-use crate::blueprint::declared_stores::DeclaredStore;
-use crate::blueprint::volume_claims::VolumeClaim;
+use crate::blueprint::raw::declared_stores::DeclaredStore;
+use crate::blueprint::raw::volume_claims::VolumeClaim;
 
 /// An entry of `stores`, with the marks by which its callers and its pods are found.
 #[derive(Default)]

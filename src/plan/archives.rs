@@ -1,6 +1,6 @@
 //! The settings and prerequisites that PostgreSQL's backup tools need for a particular S3 store.
 
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{Destination, DestinationKind, endpoint_host};
 use crate::blueprint::{Blueprint, Postgres, PostgresRuntime, Region};
 use crate::document::Path;
@@ -86,7 +86,7 @@ fn checksum_prerequisite(blueprint: &Blueprint, cluster: &Postgres) -> Option<St
     let merged = blueprint.merged_cluster(cluster);
     let keeps_sidecar = merged.keeps(KeptGroup::Pods);
     // An existing archive already works with the sidecar's settings.
-    if keeps_sidecar && merged.archive.path.is_some() {
+    if keeps_sidecar && merged.own_archive_path().is_some() {
         return None;
     }
     let wanted = if omits_checksums(store) && keeps_sidecar {

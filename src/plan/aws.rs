@@ -127,7 +127,7 @@ pub(crate) fn s3_stores(blueprint: &Blueprint) -> BTreeMap<String, S3Store<'_>> 
         .backup
         .iter()
         .filter(|(_, config)| config.kind == DestinationKind::S3 && config.endpoint.is_none());
-    let backups = backups.filter(|(name, _)| !blueprint.extensions().destination(name.as_str()).is_in_other_account());
+    let backups = backups.filter(|(_, destination)| !destination.is_in_other_account());
     let backups = backups.filter_map(|(name, config)| {
         Some(S3Store {
             origin: path!["backup", name],
@@ -151,7 +151,7 @@ fn backup_prefixes<'a>(blueprint: &'a Blueprint, name: &str, destination: &'a ra
     for cluster in blueprint.cnpg_clusters() {
         let mut references = cluster.spec.backup.iter().flat_map(|backup| &backup.to);
         if references.any(|to| to.parts().1 == name) {
-            paths.extend(blueprint.merged_cluster(cluster).archive.path.as_deref());
+            paths.extend(blueprint.merged_cluster(cluster).own_archive_path());
         }
     }
     paths.into_iter().map(|path| path.trim_matches('/')).collect()

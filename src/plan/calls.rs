@@ -1,6 +1,6 @@
 //! The call graph of the services.
 
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, Service, raw};
 
 /// A service's needs, plus those fallbacks that are not needs already.
@@ -63,11 +63,7 @@ pub(crate) fn counted_by_mesh(blueprint: &Blueprint, service: &Service) -> bool 
 
 /// Whether the blueprint shows that the image was not built for it.
 pub(super) fn has_foreign_image(service: &Service) -> bool {
-    let follows_image = service
-        .block
-        .as_ref()
-        .is_some_and(|block| block.security.follows_image());
-    service.keeps(KeptPart::Variables) || follows_image
+    service.keeps(KeptPart::Variables) || service.spec.security.follows_image()
 }
 
 /// Whether a mesh applies the timeout, retries and breaker of a need. It does so only between services.

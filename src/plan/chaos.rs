@@ -1,7 +1,7 @@
 //! The chaos experiments that a region's components allow: what each breaks, where it is observed, and its limit.
 
 use super::calls;
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::raw::{ConsensusKind, HealthProtocol, Scenario, Tier};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Postgres, Redis, Region, Service, dns, names};
@@ -288,6 +288,6 @@ fn health_url(record: &dns::Record<'_>, host: &str) -> String {
     format!(
         "{scheme}://{host}{}{}",
         health.port.map(|port| format!(":{port}")).unwrap_or_default(),
-        health.path
+        health.path()
     )
 }

@@ -8,7 +8,7 @@ use super::traffic::{PostgresTraffic, build_traffic, flow};
 use super::versions::OutsideProgram;
 use super::{platform, pods};
 use crate::blueprint::cloudnative::{METRICS_PORT, PORT, STATUS_PORT};
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::{Blueprint, Postgres, names};
 use crate::document::Path;
 use crate::path;

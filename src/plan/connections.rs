@@ -11,8 +11,8 @@ use self::urls::Url;
 use super::component::{Flow, Kind, Peer};
 use super::{calls, egress, migration, traffic};
 use crate::blueprint::hosted::TRANSACTION_PORT;
-use crate::blueprint::migration::MigrationSource;
 use crate::blueprint::placement::Sentinel;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::blueprint::vendor::Vendor;
 use crate::blueprint::{
     Blueprint, Need, NeedTarget, Postgres, PostgresRole, PostgresRuntime, Redis, Region, Service, names, raw,
@@ -499,7 +499,7 @@ fn connect_cnpg(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need,
 
 fn connect_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, &Redis), to: &mut Connection) {
     let spec = &cluster.spec;
-    let sentinel = spec.topology == raw::Topology::Sentinel;
+    let sentinel = spec.topology() == raw::Topology::Sentinel;
     if spec.is_standalone() {
         to.set("MODE", "standalone");
     } else if cluster.is_self_hosted() {

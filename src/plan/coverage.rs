@@ -141,13 +141,13 @@ fn postgres_mechanisms(blueprint: &Blueprint, cluster: &Postgres) -> Vec<Mechani
 
 fn redis_mechanisms(blueprint: &Blueprint, store: &Redis) -> Vec<Mechanism> {
     // A cache has no recovery point, unless somebody cares enough to back it up.
-    if !matches!(store.spec.usage, Usage::Sessions | Usage::Queue) && store.spec.backup.is_none() {
+    if !matches!(store.spec.usage(), Usage::Sessions | Usage::Queue) && store.spec.backup.is_none() {
         return Vec::new();
     }
     if let Some(store) = ManagedStore::find_redis(&blueprint.spec, &store.name) {
         return managed_mechanisms(blueprint, &store);
     }
-    let replicas = (store.spec.replicas_per_shard > 0).then_some(Mechanism::RedisReplicas);
+    let replicas = (store.spec.replicas_per_shard() > 0).then_some(Mechanism::RedisReplicas);
     replicas
         .into_iter()
         .chain(store.spec.backup.as_ref().map(|_| Mechanism::RedisSnapshots))

@@ -22,11 +22,7 @@ impl PublicService<'_> {
     pub(crate) fn host_names(&self, blueprint: &Blueprint, region: &Region) -> Vec<String> {
         let has_record = blueprint.dns_records().iter().any(|record| record.host == self.host);
         let regional = has_record.then(|| names::regional_host(self.host, &region.name));
-        let extensions = blueprint.extensions();
-        let aliases = extensions
-            .route_aliases(&self.service.name)
-            .iter()
-            .map(ToString::to_string);
+        let aliases = self.route.aliases.iter().map(ToString::to_string);
 
         std::iter::once(self.host.to_owned())
             .chain(regional)
@@ -66,8 +62,8 @@ pub(crate) fn certificate_secret(blueprint: &Blueprint) -> String {
 pub(crate) fn has_certificate_secret(blueprint: &Blueprint) -> bool {
     matches!(
         effective_ingress(blueprint),
-        raw::Ingress::GatewayApi | raw::Ingress::Nginx
-    ) && !blueprint.shares_gateway()
+        raw::Ingress::GatewayApi | raw::Ingress::Nginx | raw::Ingress::Plain
+    ) && !blueprint.spec.edge.shares_gateway()
 }
 
 /// The ingress that will exist. Without a public service there is none.
@@ -75,7 +71,7 @@ pub(crate) fn effective_ingress(blueprint: &Blueprint) -> raw::Ingress {
     if public_services(blueprint).is_empty() {
         raw::Ingress::None
     } else {
-        blueprint.spec.edge.ingress
+        blueprint.spec.edge.ingress()
     }
 }
 

@@ -4,7 +4,8 @@ use super::alerts::global::WATCHDOG;
 use super::alerts::time::group_wait;
 use super::{calls, cloudnative, edge};
 use crate::blueprint::Blueprint;
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::Ingress;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{Severity, TlsVersion};
 use crate::document::Path;
 use crate::path;
@@ -26,7 +27,7 @@ pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String
         for text in cloudnative::block_prerequisites(blueprint, cluster) {
             all.push((path!["postgres", &cluster.name], text));
         }
-        let Some(block) = blueprint.extensions().cnpg_block(&cluster.name) else {
+        let Some(block) = cluster.spec.kubernetes.as_ref() else {
             continue;
         };
         let labels: Vec<_> = block
@@ -48,7 +49,7 @@ pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String
             all.push((path!["postgres", &cluster.name, "kubernetes"], text));
         }
     }
-    if blueprint.has_existing_alertmanager() {
+    if blueprint.spec.has_existing_alertmanager() {
         let text = format!(
             "Routes in your Alertmanager for the alerts with system={}: severity=critical to a pager, with a \
              group_wait of at most {:#}; severity=warning to mail or chat; and {WATCHDOG}, which always fires, to a \
@@ -68,7 +69,6 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
         return all;
     }
     let settings = &blueprint.spec.edge;
-    let added = &blueprint.extensions().edge;
     let proxies = settings.namespace.as_ref().map_or("", |namespace| namespace.as_str());
     let tls = match settings.tls.minimum {
         TlsVersion::Tls12 => "1.2",
@@ -78,15 +78,15 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
         "Its proxies must run in the namespace {proxies} (edge.namespace), redirect HTTP to HTTPS, and require \
          TLS {tls}"
     );
-    if let Some(class) = &added.ingress_class {
+    if let Some(class) = &settings.ingress_class {
         let mut text = format!("The IngressClass {class} with its controller.");
-        if added.is_plain {
+        if settings.ingress() == Ingress::Plain {
             text = format!("{text} {duties}. A plain Ingress cannot set route.timeout, so set it there too.");
         }
         all.push((path!["edge", "ingressClass"], text));
     }
-    if let Some(namespace) = &added.gateway.namespace {
-        let listener = added
+    if let Some(namespace) = &settings.gateway.namespace {
+        let listener = settings
             .gateway
             .listener
             .as_ref()
@@ -102,7 +102,7 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
             settings.gateway.name, blueprint.namespace
         );
         all.push((path!["edge", "gateway", "namespace"], text));
-        if added.gateway.listener.is_none() {
+        if settings.gateway.listener.is_none() {
             let text = format!(
                 "No listener for HTTP on that Gateway may admit routes from {}, or the services also answer without \
                  TLS. To rule that out, set edge.gateway.listener.",
@@ -116,7 +116,7 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
         all.push((path!["edge", "gateway"], text.to_owned()));
     }
     for edge::PublicService { service, host, .. } in public {
-        for alias in blueprint.extensions().route_aliases(&service.name) {
+        for alias in blueprint.spec.route_aliases(&service.name) {
             let text = format!("A CNAME or alias record from {alias} to {host}. The certificate must cover both.");
             all.push((path!["services", &service.name, "route", "aliases"], text));
         }

@@ -9,8 +9,8 @@ use serde::Serialize;
 use super::component::{Flow, Kind, Peer, flow};
 use super::egress::namespace_of;
 use crate::blueprint::cloudnative::PORT;
-use crate::blueprint::cluster_spec::KeptGroup;
-use crate::blueprint::migration::MigrationSource;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::blueprint::{Blueprint, Postgres, raw};
 use crate::document::Path;
 use crate::path;
@@ -150,7 +150,7 @@ pub(crate) fn list_source_entries(blueprint: &Blueprint, store: &str) -> Vec<Str
         }
     }
 
-    let written = &blueprint.extensions().claims;
+    let written = &blueprint.spec.claims;
     let unused = own_claims
         .difference(&other_claims)
         .filter(|name| written.contains_key(name.as_str()));

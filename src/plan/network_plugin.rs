@@ -48,7 +48,8 @@ pub(super) fn plugin_prerequisites(blueprint: &Blueprint, regions: &[RegionPlan<
 /// Whether the pods belong to a Cluster whose `kubernetes` block says how they log in to the object store.
 fn has_own_archive_login(blueprint: &Blueprint, pods: &Component) -> bool {
     let is_postgres = pods.id.kind == Kind::Member || pods.origin == path!["postgres", pods.item(), "backup", "verify"];
-    let Some(block) = blueprint.extensions().cnpg_block(pods.item()).filter(|_| is_postgres) else {
+    let cluster = blueprint.postgres(pods.item()).filter(|_| is_postgres);
+    let Some(block) = cluster.and_then(|cluster| cluster.spec.kubernetes.as_ref()) else {
         return false;
     };
     block

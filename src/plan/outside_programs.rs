@@ -100,7 +100,7 @@ fn cluster_programs(blueprint: &Blueprint) -> Vec<OutsideProgram> {
         ),
         (
             OutsideProgram::Istio,
-            spec.edge.mesh.is_some() || (has_gateway && blueprint.owns_istio_gateway()),
+            spec.edge.mesh.is_some() || (has_gateway && blueprint.spec.edge.owns_istio_gateway()),
         ),
         (OutsideProgram::CertManager, platform::has_cert_manager(blueprint)),
         (

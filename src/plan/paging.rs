@@ -29,7 +29,7 @@ pub(crate) fn has_mail_or_chat(operations: &Operations) -> bool {
 /// Whether a critical alert has no pager, mailbox or chat channel to go to.
 pub(crate) fn reaches_nobody(blueprint: &Blueprint) -> bool {
     let operations = &blueprint.spec.operations;
-    pager_contact(operations).is_none() && !has_mail_or_chat(operations) && !blueprint.has_existing_alertmanager()
+    pager_contact(operations).is_none() && !has_mail_or_chat(operations) && !blueprint.spec.has_existing_alertmanager()
 }
 
 /// The region that the host names of all Alertmanagers contain. No alert reports its loss.

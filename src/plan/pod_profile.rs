@@ -7,9 +7,9 @@ use serde_json::Value;
 use super::pod_volumes::{PodVolume, pod_volumes_in};
 use super::running_pods::{RunningPods, may_lie_in};
 use crate::blueprint::pod_fields::PodFields;
+use crate::blueprint::raw::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::raw::{SpreadMode, WorkloadKind, placement_rules};
 use crate::blueprint::units::Duration;
-use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Blueprint, Region, Service, names};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
@@ -101,7 +101,7 @@ impl PodProfile {
         // A block cannot change the tolerations for a lost node.
         if let Some(rest) = &service.spec.adopted {
             profile.places = RunningPods::new(blueprint, service, region);
-            let cluster = blueprint.extensions().cluster.as_ref();
+            let cluster = blueprint.spec.cluster.as_ref();
             profile.has_unseen_cluster = rest.places.is_none()
                 && cluster.is_some_and(|cluster| cluster.zones_assumed && cluster.nodes.is_empty());
             profile.is_bare = service

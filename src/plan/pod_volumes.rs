@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::blueprint::declared_stores::MemberVolume;
 use crate::blueprint::pod_fields::PodFields;
+use crate::blueprint::raw::declared_stores::MemberVolume;
+use crate::blueprint::raw::volume_claims::{VolumeAccess, VolumeClaim, VolumeScope, own_claim_name};
 use crate::blueprint::raw::{Adopted, WorkloadKind};
-use crate::blueprint::volume_claims::{VolumeAccess, VolumeClaim, VolumeScope, own_claim_name};
 use crate::blueprint::{Blueprint, Region, Service};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
@@ -238,12 +238,7 @@ pub(super) fn pod_volumes_in(blueprint: &Blueprint, service: &Service, region: &
     let has_several = !service.spec.is_job() && service.max() > 1;
     let store = blueprint.store_of_service(&service.name).map(|(_, store)| store);
     let complete = |(name, origin, scope, access): MountedVolume| {
-        let mut claim = blueprint
-            .extensions()
-            .claims
-            .get(name.as_str())
-            .cloned()
-            .unwrap_or_default();
+        let mut claim = blueprint.spec.claims.get(name.as_str()).cloned().unwrap_or_default();
         claim.assumed_scope = claim.assumed_scope.filter(|_| claim.scope.is_none());
         claim.scope = claim
             .scope
@@ -282,7 +277,7 @@ pub(super) fn check_claims(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let workloads = blueprint.services.iter().chain(&blueprint.jobs);
     let volumes = workloads.flat_map(|it| blueprint.regions.iter().flat_map(|region| mounted_volumes(it, region)));
     let mounted: BTreeSet<String> = volumes.map(|(name, ..)| name).collect();
-    let names = blueprint.extensions().claims.keys().map(|name| name.as_str());
+    let names = blueprint.spec.claims.keys().map(|name| name.as_str());
     let report = |name: &str| {
         let meant = nearest(name, mounted.iter().map(String::as_str)).map(|meant| format!("did you mean `{meant}`?"));
         Diagnostic::warning(

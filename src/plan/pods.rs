@@ -202,7 +202,7 @@ pub(super) fn add_redis(plan: &mut PlanBuilder<'_>, store: &Redis) {
         let mut ports = vec![
             node.ports.redis,
             if spec.is_sentinel() {
-                node.ports.sentinel
+                node.ports.sentinel()
             } else {
                 node.bus_port()
             },

@@ -124,7 +124,7 @@ fn mesh_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let edge = &blueprint.spec.edge;
     let gateway = effective_ingress(blueprint) == Ingress::GatewayApi;
     let waypoint = has_waypoint(blueprint);
-    let of_istio = gateway && blueprint.owns_istio_gateway();
+    let of_istio = gateway && blueprint.spec.edge.owns_istio_gateway();
     let mut all = Vec::new();
     if gateway || waypoint {
         let text = "The Gateway API CRDs, in a version whose standard channel supports Gateway infrastructure and \
@@ -136,7 +136,7 @@ fn mesh_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             text,
         ));
     }
-    if gateway && !of_istio && !blueprint.shares_gateway() {
+    if gateway && !of_istio && !blueprint.spec.edge.shares_gateway() {
         let text = format!("A controller for the GatewayClass {}.", edge.gateway.class);
         all.push((path!["edge", "gateway", "class"], kubernetes_regions(blueprint), text));
     }
@@ -205,9 +205,8 @@ fn gke_health_check_text(blueprint: &Blueprint) -> String {
 /// Certificates and ingress controllers.
 fn edge_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let edge = &blueprint.spec.edge;
-    let nginx = effective_ingress(blueprint) == Ingress::Nginx;
     let mut all = Vec::new();
-    if nginx && !blueprint.extensions().edge.is_plain {
+    if effective_ingress(blueprint) == Ingress::Nginx {
         let text = "The nginx ingress controller.".to_owned();
         all.push((path!["edge", "ingress"], kubernetes_regions(blueprint), text));
     }
@@ -258,9 +257,8 @@ fn registry_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let mut all = Vec::new();
     for region in kubernetes_regions(blueprint) {
         for (from, to) in blueprint
-            .extensions()
-            .regions
-            .get(&region)
+            .spec
+            .written_region(&region)
             .into_iter()
             .flat_map(|own| &own.registries)
         {
@@ -345,7 +343,7 @@ pub(super) fn needs_external_dns(blueprint: &Blueprint) -> bool {
 
 pub(super) fn needs_aws_controller(blueprint: &Blueprint) -> bool {
     let ingress = effective_ingress(blueprint);
-    let owns_gateway = ingress == Ingress::GatewayApi && blueprint.owns_istio_gateway();
+    let owns_gateway = ingress == Ingress::GatewayApi && blueprint.spec.edge.owns_istio_gateway();
     let on_aws = blueprint
         .regions
         .iter()
@@ -356,7 +354,7 @@ pub(super) fn needs_aws_controller(blueprint: &Blueprint) -> bool {
 /// The AWS load balancer controller and external-dns.
 fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let alb = effective_ingress(blueprint) == Ingress::Alb;
-    let gateway = effective_ingress(blueprint) == Ingress::GatewayApi && blueprint.owns_istio_gateway();
+    let gateway = effective_ingress(blueprint) == Ingress::GatewayApi && blueprint.spec.edge.owns_istio_gateway();
     let endpoints: BTreeMap<String, &Postgres> = blueprint
         .regions
         .iter()
@@ -387,7 +385,7 @@ fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
         all.push((path!["edge", "ingress"], aws.clone(), text));
     }
     let of_others = !gateway && effective_ingress(blueprint) == Ingress::GatewayApi
-        || effective_ingress(blueprint) == Ingress::Nginx;
+        || matches!(effective_ingress(blueprint), Ingress::Nginx | Ingress::Plain);
     if on_aws && of_others {
         // See F-LB-08, F-LB-09.
         let text = "If a network load balancer targets the addresses of the ingress proxies: label their namespace \
@@ -670,7 +668,7 @@ fn destination_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let in_terraform = super::aws::s3_stores(blueprint);
     let describe = |(name, destination): (&raw::Name, &raw::Destination)| {
         let mut wants = Vec::new();
-        if blueprint.extensions().destination(name.as_str()).is_in_other_account() {
+        if destination.is_in_other_account() {
             wants.push("it belongs to another account, and both accounts let the backup jobs use it".to_owned());
         }
         if let Some(to) = &destination.replicate_to {

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::blueprint::pod_place::PodPlace;
 use crate::blueprint::raw::WorkloadKind;
+use crate::blueprint::raw::pod_place::PodPlace;
 use crate::blueprint::{Blueprint, Region, Service};
 
 /// The field `adopted.places`. A pod that it does not list does not count, whatever `replicas` says.
@@ -39,7 +39,7 @@ impl RunningPods {
             0
         };
         let has_nodes = blueprint
-            .extensions()
+            .spec
             .cluster
             .as_ref()
             .is_some_and(|cluster| !cluster.nodes.is_empty());

@@ -7,7 +7,7 @@ use super::connections::ServiceClient;
 use super::connections::composed::EnvFragment;
 use super::secrets::SecretKeyUse;
 use super::{calls, secrets};
-use crate::blueprint::secret_entries::{SecretEntry, SecretKeySource};
+use crate::blueprint::raw::secret_entries::{SecretEntry, SecretKeySource};
 use crate::blueprint::{Blueprint, credential};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;

@@ -119,7 +119,7 @@ pub(super) fn add_ingress(plan: &mut PlanBuilder<'_>) {
     } else {
         vec![80, 443]
     };
-    if ingress == Ingress::GatewayApi && blueprint.owns_istio_gateway() {
+    if ingress == Ingress::GatewayApi && blueprint.spec.edge.owns_istio_gateway() {
         let pods = proxy_component(plan, gateway.name.as_str(), "gateway");
         after = vec![plan.add(Component {
             ports: ports.clone(),
@@ -129,10 +129,10 @@ pub(super) fn add_ingress(plan: &mut PlanBuilder<'_>) {
         })];
     }
     let maker = match ingress {
-        Ingress::GatewayApi if blueprint.shares_gateway() => Maker::People,
+        Ingress::GatewayApi if blueprint.spec.edge.shares_gateway() => Maker::People,
         Ingress::GatewayApi | Ingress::Alb => Maker::Controller,
         // The load balancer comes with an ingress controller that people install.
-        Ingress::Nginx | Ingress::None | Ingress::GoogleGlobal => Maker::People,
+        Ingress::Nginx | Ingress::Plain | Ingress::None | Ingress::GoogleGlobal => Maker::People,
     };
     let balancer = plan.component(
         Kind::Balancer,

@@ -49,7 +49,7 @@ pub(crate) fn to_service(blueprint: &Blueprint, service: &Service) -> Vec<Flow> 
     let scraped = service.scraped_port();
     let mut edge_ports = vec![service.spec.port];
     // Only an ALB probes the pods itself.
-    if blueprint.spec.edge.ingress == Ingress::Alb {
+    if blueprint.spec.edge.ingress() == Ingress::Alb {
         edge_ports.extend(service.separate_readiness_port());
     }
     let inbound = vec![
@@ -256,7 +256,7 @@ impl PostgresTraffic<'_> {
 fn client_ports(store: &Redis) -> Vec<u16> {
     let ports = store.spec.ports;
     if store.spec.is_sentinel() {
-        vec![ports.redis, ports.sentinel]
+        vec![ports.redis, ports.sentinel()]
     } else {
         vec![ports.redis]
     }

@@ -4,7 +4,7 @@
 //! average of all pods, so it does not relieve an overloaded zone.
 
 use super::{calls, edge};
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::{Blueprint, ItemRef, Region, Service, names, raw, strategy};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
@@ -17,7 +17,7 @@ const ACCEPTED_LOAD: u64 = 120;
 ///
 /// The user's choices come first, the most specific on top. Only without one does the load decide.
 pub(crate) fn prefers_same_zone(blueprint: &Blueprint, region: &Region, service: &Service) -> bool {
-    if let Some(choice) = written_choice(blueprint, service) {
+    if let Some(choice) = service.spec.same_zone_routing {
         return choice;
     }
     if service
@@ -39,14 +39,6 @@ pub(crate) fn prefers_same_zone(blueprint: &Blueprint, region: &Region, service:
         return false;
     }
     busiest_pod(blueprint, region, service).is_some_and(|(_, load)| load <= ACCEPTED_LOAD)
-}
-
-fn written_choice(blueprint: &Blueprint, service: &Service) -> Option<bool> {
-    blueprint
-        .extensions()
-        .services
-        .get(service.name.as_str())?
-        .same_zone_routing
 }
 
 fn zone_count(blueprint: &Blueprint, region: &Region) -> u64 {
@@ -154,7 +146,7 @@ fn is_spread(service: &Service, region: &Region) -> bool {
 /// Warns where the blueprint turns same-zone routing on although a zone can be overloaded.
 pub(super) fn check_forced_routing(blueprint: &Blueprint) -> Vec<Diagnostic> {
     calls::kubernetes_services(blueprint)
-        .filter(|service| written_choice(blueprint, service) == Some(true))
+        .filter(|service| service.spec.same_zone_routing == Some(true))
         .filter_map(|service| {
             blueprint
                 .regions

@@ -9,7 +9,7 @@ use crate::assess::constants::{INTERVENTION, NEW_DATABASE};
 use crate::assess::requirement::Requirement;
 use crate::assess::survival::LostRegions;
 use crate::assess::survival::declared::{DeclaredRecovery, declared_recovery};
-use crate::blueprint::declared_stores::DeclaredStore;
+use crate::blueprint::raw::declared_stores::DeclaredStore;
 use crate::blueprint::{Blueprint, ItemRef, Region};
 use crate::path;
 

@@ -14,7 +14,7 @@ pub(crate) fn health_request(record: &Record<'_>, balancer: Option<&str>) -> Com
         "https"
     };
     let port = check.port.map(|port| format!(":{port}")).unwrap_or_default();
-    let url = format!("{scheme}://{}{port}{}", record.host, check.path);
+    let url = format!("{scheme}://{}{port}{}", record.host, check.path());
     let call = CommandCall::curl(SILENCE, &["--output", "/dev/null", &url]);
     match balancer {
         Some(name) => call.with_args(&["--connect-to", &format!("::{name}:")]),

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::blueprint::migration::MigrationSource;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::blueprint::{Blueprint, raw, strategy};
 
 /// The lost region and the desired end state.

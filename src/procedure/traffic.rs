@@ -149,12 +149,12 @@ fn balancer_name_query(builder: &ProcedureBuilder<'_>, site: &RecoverySite) -> O
                 builder.blueprint.spec.edge.gateway.name
             );
             let mut gateway_site = site.clone();
-            if let Some(namespace) = &builder.blueprint.extensions().edge.gateway.namespace {
+            if let Some(namespace) = &builder.blueprint.spec.edge.gateway.namespace {
                 gateway_site.namespace = namespace.to_string();
             }
             Some(gateway_site.kubectl(&["get", &gateway, "--output=jsonpath={.status.addresses[0].value}"]))
         }
-        Ingress::Alb | Ingress::Nginx => Some(site.kubectl(&[
+        Ingress::Alb | Ingress::Nginx | Ingress::Plain => Some(site.kubectl(&[
             "get",
             "ingresses",
             "--output=jsonpath={.items[0].status.loadBalancer.ingress[0].hostname}",

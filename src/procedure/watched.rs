@@ -99,7 +99,7 @@ pub(super) fn list_databases(builder: &ProcedureBuilder<'_>) -> Vec<WatchedDatab
                 Vec::new()
             },
             rpo: rpo.map(|time| time.secs()),
-            archive_delay: spec.backup.as_ref().map(|backup| backup.archive_timeout.secs()),
+            archive_delay: spec.backup.as_ref().map(|backup| backup.archive_timeout().secs()),
         })
     };
     blueprint.postgres_on_kubernetes().filter_map(watch).collect()

@@ -117,7 +117,7 @@ pub(super) fn unrestored_redis_warnings(builder: &ProcedureBuilder<'_>) -> Vec<S
 
     let mut warnings = Vec::new();
     for store in blueprint.redis.iter().filter(|store| store.in_region(lost)) {
-        let keeps_data = matches!(store.spec.usage, Usage::Sessions | Usage::Queue);
+        let keeps_data = matches!(store.spec.usage(), Usage::Sessions | Usage::Queue);
         let has_snapshots = store.is_self_hosted() && store.spec.backup.is_some();
         let decision = redis_step_id(builder, store, StepKind::RedisData);
         // A later phase fills only the Redis of the rebuilt region, which the survivor's clients do not use.

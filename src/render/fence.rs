@@ -119,7 +119,7 @@ impl GuardedPool<'_> {
             ("FENCE_METRICS_PORT", METRICS_PORT.to_string()),
             (
                 "FENCE_PROGRAMS",
-                format!("/usr/lib/postgresql/{}/bin", cluster.spec.version),
+                format!("/usr/lib/postgresql/{}/bin", cluster.spec.version()),
             ),
             ("TMPDIR", "/run/fence".to_owned()),
             ("PGUSER", cluster.user.clone()),

@@ -148,7 +148,7 @@ fn patroni_builds(blueprint: &Blueprint) -> Vec<ImageBuild<'_>> {
             ImageRecipe::Postgres,
             at.key("image"),
             image,
-            postgres_base(spec.version),
+            postgres_base(spec.version()),
         ));
 
         if let Some(pool) = spec.pool.image.as_ref().filter(|_| cluster.has_pool()) {

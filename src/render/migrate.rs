@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::patroni::drill::Drill;
 use super::restore::instance_selector;
 use super::{Engine, TemplateError};
-use crate::blueprint::migration::MigrationSource;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::blueprint::{Blueprint, Postgres, names};
 use crate::procedure::Procedure;
 use crate::procedure::apply::FORMER;

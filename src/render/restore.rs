@@ -9,10 +9,10 @@ use super::patroni::drill::Drill;
 use super::{Engine, TemplateError};
 use crate::assess::guided::is_replaceable;
 use crate::blueprint::cloudnative::CLUSTER_LABEL;
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::names::CLOSED_MARKER;
 use crate::blueprint::raw::ConsensusKind;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::{Blueprint, Postgres, Region, names};
 use crate::plan::versions::OutsideProgram;
 use crate::procedure::Procedure;
@@ -187,7 +187,7 @@ pub(crate) fn render_script(
         database: &cluster.database,
         owner: &cluster.user,
         port: cluster.spec.ports.postgres,
-        version: cluster.spec.version,
+        version: cluster.spec.version(),
         member_count: cluster.spec.member_count(),
         target: target.moment(),
         target_seconds: target.at.as_ref().map_or(0, |moment| moment.seconds),
@@ -332,7 +332,7 @@ fn image_catalog(merged: MergedCluster<'_>) -> Option<String> {
 
 fn own_stems(blueprint: &Blueprint, merged: MergedCluster<'_>) -> Vec<String> {
     // The default path ends in the Cluster's name.
-    if merged.archive.path.is_none() {
+    if merged.own_archive_path().is_none() {
         return Vec::new();
     }
     let regions = blueprint.regions.iter().map(|region| &region.name);

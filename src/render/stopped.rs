@@ -12,7 +12,7 @@ use super::{
     manifest, terraform, yaml,
 };
 use crate::blueprint::cloudnative::{EVERY_MEMBER, FENCED};
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::{Blueprint, StoppedRegion, names};
 use crate::document::{self, Source, plain};
 use crate::path;

@@ -86,7 +86,7 @@ fn is_design_advice(rule: &Rule, service: &Service) -> bool {
             .liveness
             .iter()
             .chain(&service.spec.probes.readiness)
-            .all(|probe| probe.asks.is_empty()),
+            .all(|probe| probe.asks().is_empty()),
         "K8020" => !service.is_public(),
         id => matches!(id, "K8012" | "K8015" | "K8016" | "K8025"),
     }

@@ -83,7 +83,7 @@ pub(super) fn check_merged_clusters(
 
     let mut findings = Vec::new();
     for cluster in blueprint.cnpg_clusters_in(region) {
-        let has_block = blueprint.extensions().cnpg_block(&cluster.name).is_some();
+        let has_block = cluster.spec.kubernetes.is_some();
         let file = format!("{}/kubernetes/{}.yaml", region.name, cluster.file_stem());
         let Some(artifact) = set.get(&file).filter(|_| has_block) else {
             continue;

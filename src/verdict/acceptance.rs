@@ -6,7 +6,7 @@ use super::model::{Acceptance, Figure, Row};
 use super::standing::Standing;
 use crate::assess::derivation::Derivation;
 use crate::assess::scenarios::{FaultCase, Impact};
-use crate::blueprint::accepted_risks::AcceptedRisk;
+use crate::blueprint::raw::accepted_risks::AcceptedRisk;
 use crate::blueprint::{Blueprint, ItemRef};
 
 /// The risks that are accepted in one scenario, by item.
@@ -16,7 +16,7 @@ pub(super) struct ScenarioRisks<'a>(BTreeMap<String, &'a AcceptedRisk>);
 impl<'a> ScenarioRisks<'a> {
     pub(super) fn new(blueprint: &'a Blueprint, scenario: &str, today: &str) -> Self {
         let mut by_item = BTreeMap::new();
-        let written = &blueprint.extensions().policy.accept;
+        let written = &blueprint.spec.policy.accept;
         for risk in written
             .iter()
             .filter(|risk| risk.scenario == scenario && !risk.has_expired(today))

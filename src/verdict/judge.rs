@@ -20,8 +20,8 @@ use crate::assess::scenarios::{
     ALL, EVERY_REGION, FailureScenario, FaultCase, Impact, PlanSource, System, propagate_impacts,
 };
 use crate::assess::time::{Millis, Time};
-use crate::blueprint::accepted_risks::AcceptedRisk;
 use crate::blueprint::raw::Scenario;
+use crate::blueprint::raw::accepted_risks::AcceptedRisk;
 use crate::blueprint::{Blueprint, ItemRef, Region};
 use crate::plan::Plan;
 use crate::plan::targets::{self, Item, ObjectiveKind};
@@ -343,7 +343,13 @@ fn collect_scenarios(system: &System<'_>, scenarios: Vec<model::Scenario>) -> As
     let services = blueprint.services.iter().chain(&blueprint.jobs);
     Assessment {
         schema: SCHEMA,
-        unread: blueprint.extensions().assessment.unread.clone(),
+        unread: blueprint
+            .spec
+            .assessment
+            .iter()
+            .flat_map(|own| &own.unread)
+            .cloned()
+            .collect(),
         availability: Vec::new(),
         unjudged: Vec::new(),
         unread_references: find_unread_references(blueprint, system.call_graph()),

@@ -10,8 +10,8 @@ use crate::assess::migrations::PendingMigration;
 use crate::assess::requirement::Requirement;
 use crate::assess::state::State;
 use crate::assess::time::{Bound, Millis, Time};
-use crate::blueprint::accepted_risks::AcceptedRisk;
 use crate::blueprint::raw::Basis;
+use crate::blueprint::raw::accepted_risks::AcceptedRisk;
 use crate::document::Path;
 
 /// The version of the JSON.

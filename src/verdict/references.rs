@@ -111,7 +111,7 @@ pub(super) fn find_uncalled_stores(blueprint: &Blueprint) -> Vec<String> {
         }
     }
 
-    let uncalled = blueprint.extensions().stores.iter().filter_map(|(name, store)| {
+    let uncalled = blueprint.spec.stores.iter().filter_map(|(name, store)| {
         let item = format!("stores.{name}");
         let members = Vec::from_iter(store.services.iter().map(|it| it.as_str()));
         let entries = members

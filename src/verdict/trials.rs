@@ -94,8 +94,7 @@ impl<'a> Trials<'a> {
 
     fn resolve_variant(&self, tunable: &Tunable, position: u64) -> Option<Blueprint> {
         let spec = &self.blueprint.spec;
-        let mut extensions = self.blueprint.extensions().clone();
-        let items = spec.services.len() + extensions.stores.len();
+        let items = spec.services.len() + spec.stores.len();
         self.spent
             .set(self.spent.get() + items + 20 * (spec.postgres.len() + spec.redis.len()).max(1));
 
@@ -103,25 +102,14 @@ impl<'a> Trials<'a> {
             .written
             .get_or_init(|| serde_json::to_value(spec).unwrap_or_default())
             .clone();
-        if tunable.is_of_declared_store() {
-            let mut section = serde_json::json!({"stores": extensions.stores});
-            tunable.set(position, &mut section);
-            extensions.stores = Deserialize::deserialize(&Node::from_json(&section["stores"])).ok()?;
-        } else if !tunable.is_of_cluster_block() {
-            tunable.set(position, &mut written);
-        }
-        if tunable.is_of_cluster_block() || tunable.overrides_keep() {
-            let mut section = serde_json::json!({"postgres": extensions.postgres});
-            tunable.set(position, &mut section);
-            extensions.postgres = Deserialize::deserialize(&Node::from_json(&section["postgres"])).ok()?;
-        }
+        tunable.set(position, &mut written);
 
         let spec = raw::Blueprint {
             lost_regions: spec.lost_regions.clone(),
             reserve_regions: spec.reserve_regions.clone(),
             ..raw::Blueprint::deserialize(&Node::from_json(&written)).ok()?
         };
-        resolve::resolve_extended(spec, extensions, self.blueprint.environment.clone(), &[]).0
+        resolve::resolve(spec, self.blueprint.environment.clone(), &[]).0
     }
 }
 

@@ -116,26 +116,6 @@ fn shortest_duration(input: &Input, field: &Path, key: &str) -> Option<(Effort, 
 }
 
 impl Tunable {
-    pub(crate) fn is_of_declared_store(&self) -> bool {
-        is_in_stores(&self.at)
-    }
-
-    /// Whether the field is in a cluster's `kubernetes` block, which only the extensions hold.
-    pub(crate) fn is_of_cluster_block(&self) -> bool {
-        let [Step::Key(section), _, Step::Key(key), ..] = self.at.steps() else {
-            return false;
-        };
-        section == "postgres" && key == "kubernetes"
-    }
-
-    /// Whether the field overrides `kubernetes.keep`, but only if the extensions record it as written.
-    pub(crate) fn overrides_keep(&self) -> bool {
-        let [Step::Key(section), .., Step::Key(key)] = self.at.steps() else {
-            return false;
-        };
-        section == "postgres" && ["replication", "archiveTimeout"].contains(&key.as_str())
-    }
-
     /// Whether a lower value shortens the data loss, but leaves a restore more WAL files to fetch.
     pub(crate) fn slows_restores(&self) -> bool {
         matches!(self.at.steps().last(), Some(Step::Key(key)) if key == "archiveTimeout" || key == "archive_timeout")

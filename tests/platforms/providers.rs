@@ -279,3 +279,13 @@ fn services_on_cloud_run_are_led_to_the_promoted_database() {
         &["10.1.0.3", "!10.0.0.3"],
     );
 }
+
+#[test]
+fn a_standalone_server_at_memorydb_gets_the_advice_that_works() {
+    let store = "redis: {kv: {platform: memorydb, memory: 1Gi, endpoint: r.example.com, topology: standalone}}";
+    Shell::with_overlay(include_str!("../../blueprints/minimal.yaml"), store)
+        .run("validate b.yaml o.yaml")
+        .exits(1)
+        .prints("set `shards: 1` instead")
+        .lacks("`persistence`");
+}

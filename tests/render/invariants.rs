@@ -237,7 +237,7 @@ fn there_is_a_way_back(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> 
         let script = texts(set, &format!("redis/{}/", redis.name)).any(|(path, _)| path.ends_with("failback.sh"));
         let job = texts(set, &format!("kubernetes/redis-{}.yaml", redis.name))
             .any(|(_, text)| text.contains("failback.sh: |"));
-        if redis.spec.topology == Topology::Cluster && !script && !job {
+        if redis.spec.topology() == Topology::Cluster && !script && !job {
             wrong.push(format!("nothing gives `{}` its primaries back", redis.name));
         }
     }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::{Blueprint, Postgres, Service};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;

@@ -5,8 +5,8 @@ use serde_json::Value;
 use super::review::ClusterReview;
 use crate::admission::metadata::LABEL_FORM;
 use crate::blueprint::Region;
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::names::{self, is_label_key, is_label_value};
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Path;
 use crate::knowledge::quantities::kubernetes_quantity;
@@ -131,7 +131,7 @@ impl ClusterReview<'_> {
     }
 
     fn check_catalog(&mut self) {
-        let version = self.written.version;
+        let version = self.written.version();
         if *self.spec("imageCatalogRef.major") != version {
             self.refuse_if_written(
                 "spec.imageCatalogRef.major",

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::review::ClusterReview;
 use crate::blueprint::cloudnative::PLUGIN;
-use crate::blueprint::cluster_spec::KeptGroup::{self, Pods, Settings};
+use crate::blueprint::raw::cluster_spec::KeptGroup::{self, Pods, Settings};
 use crate::knowledge::quantities::kubernetes_quantity;
 use crate::kubernetes::tree::{ObjectTree, str_or_empty};
 use crate::path;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::review::ClusterReview;
 use crate::blueprint::cloudnative::{REPLICATION, read_operator_schedule};
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::secrets;
 use crate::document::Path;
 use crate::knowledge::quantities::go_duration;

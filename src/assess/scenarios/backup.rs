@@ -48,8 +48,8 @@ pub(crate) fn archive_age(cluster: &SystemPart<'_, Postgres>) -> Derivation {
 }
 
 /// Whether a lost key is lost data.
-pub(crate) const fn keeps_data(store: &Redis) -> bool {
-    matches!(store.spec.usage, Usage::Sessions | Usage::Queue)
+pub(crate) fn keeps_data(store: &Redis) -> bool {
+    matches!(store.spec.usage(), Usage::Sessions | Usage::Queue)
 }
 
 /// The writes that the last snapshot lacks.

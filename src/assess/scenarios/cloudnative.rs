@@ -12,8 +12,8 @@ use crate::assess::requirement::Requirement;
 use crate::assess::survival::standby;
 use crate::assess::time::Time;
 use crate::blueprint::Postgres;
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::Replication;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::service::START;
 use crate::blueprint::units::Duration;
 
@@ -21,7 +21,7 @@ pub(super) type CnpgPart<'a> = SystemPart<'a, Postgres>;
 
 /// From the operator's decision until clients write again.
 fn takeover_time(cluster: &CnpgPart<'_>) -> Derivation {
-    let is_synchronous = cluster.spec.replication.is_synchronous();
+    let is_synchronous = cluster.spec.replication().is_synchronous();
     promotion_time(
         cluster,
         Some(standby::local_standby(cluster)),
@@ -91,7 +91,7 @@ pub(super) fn asynchronous_loss(cluster: &CnpgPart<'_>) -> Derivation {
     let lag = cluster.constant_term(constant::OPERATOR_LAG);
     match local_commit(cluster) {
         Some(value) => lag.with_input(&cluster.field_path("parameters.synchronous_commit"), value),
-        None if cluster.spec.replication.is_synchronous() => {
+        None if cluster.spec.replication().is_synchronous() => {
             lag.with_input(&standby_count_field(cluster), cluster.spec.synchronous_nodes)
         }
         // `replication` cannot be set beside the block's own settings, so no remediation may name it.
@@ -107,7 +107,7 @@ pub(super) fn asynchronous_loss(cluster: &CnpgPart<'_>) -> Derivation {
 
 /// The data loss of a failover to another member.
 pub(crate) fn failover_loss(cluster: &CnpgPart<'_>) -> Derivation {
-    if cluster.spec.replication.is_synchronous() && local_commit(cluster).is_none() {
+    if cluster.spec.replication().is_synchronous() && local_commit(cluster).is_none() {
         return Term::zero_time("the most advanced standby has every acknowledged commit", "F-CN-122").into();
     }
     asynchronous_loss(cluster)
@@ -147,7 +147,7 @@ pub(super) fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect
         or_reattachment(cluster, hit, &obstacle, repaired, loss.clone())
     };
     // A lost member stays among those that may have confirmed a commit only where the quorum never shrinks.
-    let is_strict = spec.replication == Replication::SynchronousStrict;
+    let is_strict = spec.replication() == Replication::SynchronousStrict;
     if is_strict && left <= wanted {
         return stuck(repair("strict mode blocks writes without enough standbys"));
     }

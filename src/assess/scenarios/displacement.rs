@@ -16,7 +16,7 @@ use crate::kubernetes::scheduling::RuleDefect;
 type DisplacedPart<'a> = SystemPart<'a, Service>;
 
 fn is_imported(pods: &DisplacedPart<'_>, site: PodSite<'_>) -> bool {
-    site.profile.places.is_some() || (pods.spec.adopted.is_some() && pods.blueprint.extensions().cluster.is_some())
+    site.profile.places.is_some() || (pods.spec.adopted.is_some() && pods.blueprint.spec.cluster.is_some())
 }
 
 /// The effect on a workload that is down already. Its volumes can still be lost.

@@ -14,10 +14,10 @@ use crate::assess::derivation::Term;
 use crate::assess::requirement::RecoveryResource::Standby;
 use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::survival::node_pool::DatabaseNodes;
-use crate::blueprint::cluster_spec::KeptGroup;
-use crate::blueprint::declared_stores::{DeclaredStore, ReplicationMode, SpreadRule};
 use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::raw::Replication;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
+use crate::blueprint::raw::declared_stores::{DeclaredStore, ReplicationMode, SpreadRule};
 use crate::document::{Path, Step};
 use crate::kubernetes::node_selection::ZONE;
 
@@ -39,7 +39,7 @@ pub(crate) fn loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
     };
 
     let region = cluster.blueprint.primary();
-    let need = DatabaseNodes::new(cluster.blueprint, cluster).map(|nodes| match hit {
+    let need = DatabaseNodes::new(cluster).map(|nodes| match hit {
         Hit::Primaries(_) => nodes.assumed_room(),
         Hit::Nodes(count) => nodes.after_loss(region, &[], count),
         Hit::Zones(zones) => nodes.after_loss(region, zones, 0),
@@ -94,11 +94,11 @@ fn declared_store(cluster: &CnpgPart<'_>) -> DeclaredStore {
         .declared_instances(cluster.region);
     let spec = &cluster.spec;
     store.replication = Some(ReplicationMode::Async);
-    if spec.replication.is_synchronous() && local_commit(cluster).is_none() {
+    if spec.replication().is_synchronous() && local_commit(cluster).is_none() {
         let standbys = store.members.unwrap_or(1) - 1;
         store.replication = Some(ReplicationMode::Sync);
         store.sync_standbys = Some(spec.synchronous_nodes.min(standbys));
-        store.strict = spec.replication == Replication::SynchronousStrict;
+        store.strict = spec.replication() == Replication::SynchronousStrict;
         store.stopped |= store.strict && standbys < spec.synchronous_nodes;
     }
     if spec.backup.is_some() && !store.helpers.contains_key("plugin-barman-cloud") {

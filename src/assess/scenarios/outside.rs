@@ -139,7 +139,7 @@ pub(crate) fn balancer_cases(system: &System<'_>) -> Vec<FaultCase> {
             .then(pods.constant_term(constant::DNS_CHANGE))
             .then(pods.constant_term(constant::DNS_TTL))
     };
-    if blueprint.spec.edge.ingress == crate::blueprint::raw::Ingress::GoogleGlobal {
+    if blueprint.spec.edge.ingress() == crate::blueprint::raw::Ingress::GoogleGlobal {
         let waits = edge_effects(system, |pods| until_repaired(pods, "the load balancer"));
         return vec![FaultCase::new("the global load balancer fails", waits)];
     }

@@ -9,7 +9,7 @@ use crate::assess::constants as constant;
 use crate::assess::derivation::Term;
 use crate::assess::time::Time;
 use crate::blueprint::Region;
-use crate::blueprint::pod_place::PodPlace;
+use crate::blueprint::raw::pod_place::PodPlace;
 use crate::blueprint::raw::{ConsensusKind, Strategy};
 use crate::blueprint::{Postgres, Service, strategy};
 use crate::plan::pod_profile::PodProfile;
@@ -132,7 +132,7 @@ pub(crate) fn zone_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let blueprint = system.blueprint;
     let primary = blueprint.primary();
     let zone_count = primary.spec.zones.len();
-    let is_imported = blueprint.extensions().cluster.is_some();
+    let is_imported = blueprint.spec.cluster.is_some();
 
     // An import declares a reserve region wherever it finds a datastore, although nobody has planned to move there.
     let has_planned_reserve = !blueprint.spec.reserve_regions.is_empty() && !is_imported;

@@ -52,7 +52,7 @@ pub(crate) fn takeover_time(cluster: &AssessedPatroni<'_>, gone: usize) -> Deriv
     let spec = &cluster.spec;
     let mut last = Derivation::from(routing_time(cluster));
     let left = cluster.member_count(cluster.region).saturating_sub(gone);
-    if spec.replication == Replication::Quorum && left <= spec.synchronous_nodes as usize {
+    if spec.replication() == Replication::Quorum && left <= spec.synchronous_nodes as usize {
         let what = "commits wait until Patroni shrinks the quorum";
         let wait = spec.failover.loop_wait;
         let held = Term::new(
@@ -87,7 +87,7 @@ pub(crate) fn failover_loss(cluster: &AssessedPatroni<'_>) -> Derivation {
     match cluster.runtime() {
         PostgresRuntime::Cnpg => cloudnative::failover_loss(cluster),
         PostgresRuntime::Patroni | PostgresRuntime::External => {
-            if cluster.spec.replication.is_synchronous() && local_commit(cluster).is_none() {
+            if cluster.spec.replication().is_synchronous() && local_commit(cluster).is_none() {
                 return Term::zero_time("a connected standby has every acknowledged commit", "X-PT-11").into();
             }
             asynchronous_loss(cluster)
@@ -104,7 +104,7 @@ fn asynchronous_loss(cluster: &AssessedPatroni<'_>) -> Derivation {
     let recent = unpublished_writes(ttl, spec.failover.loop_wait);
     let recent = match local_commit(cluster) {
         Some(value) => recent.with_input(&cluster.field_path("parameters.synchronous_commit"), value),
-        None if spec.replication.is_synchronous() => {
+        None if spec.replication().is_synchronous() => {
             recent.with_input(&cluster.field_path("synchronousNodes"), spec.synchronous_nodes)
         }
         None => recent.with_input(&cluster.field_path("replication"), "asynchronous"),
@@ -255,7 +255,7 @@ impl PatroniPlacement {
     fn replication_blocker(&self, cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Option<Term> {
         let spec = &cluster.spec;
         let keeps_standby = self.members.min_remaining(hit) >= 2;
-        if spec.replication == Replication::SynchronousStrict && !keeps_standby {
+        if spec.replication() == Replication::SynchronousStrict && !keeps_standby {
             return Some(self.member_repair(cluster, "strict mode blocks writes without a standby", "X-PT-12"));
         }
 
@@ -263,7 +263,7 @@ impl PatroniPlacement {
         // with `synchronousNodes: 1` these may be the primary and its only synchronous standby. Only the last failure
         // counts, because Patroni chooses new synchronous standbys between two failures.
         let lost_at_once = self.members.max_lost(hit.last_failure());
-        if spec.replication.is_synchronous() && lost_at_once > spec.synchronous_nodes as usize {
+        if spec.replication().is_synchronous() && lost_at_once > spec.synchronous_nodes as usize {
             let reason =
                 "one zone may contain the primary and its synchronous standbys, and Patroni then promotes no standby";
             return Some(unconfirmed_standbys(cluster, reason, "X-PT-11", lost_at_once));

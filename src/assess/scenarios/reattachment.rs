@@ -9,7 +9,7 @@ use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::RecoveryResource;
 use crate::blueprint::raw::Storage;
-use crate::blueprint::volume_claims::VolumeScope;
+use crate::blueprint::raw::volume_claims::VolumeScope;
 use crate::blueprint::{Postgres, Region};
 
 /// Whether the volumes of a datastore under `postgres` or `redis` outlive a fault, and another node can attach them.

@@ -136,7 +136,7 @@ pub(super) fn replica_lag<T>(store: &SystemPart<'_, T>, limit: Option<Duration>)
 
 /// The data loss of a failover: the replica's lag.
 pub(crate) fn failover_loss(store: &RedisPart<'_>) -> Option<Derivation> {
-    let least = store.spec.min_replicas_to_write;
+    let least = store.spec.min_replicas_to_write();
     let lag = replica_lag(store, (least > 0).then_some(MAX_LAG));
     backup::keeps_data(store).then(|| lag.with_input(&store.field_path("minReplicasToWrite"), least).into())
 }
@@ -244,13 +244,13 @@ fn failover_blocker(store: &RedisPart<'_>, hit: Hit<'_>, survivors: usize) -> Op
         store.repair_step("a shard has no node left", "X-RD-5")
     } else if !can_vote(store, hit) {
         store.repair_step("no majority is left to elect a primary", "X-RD-5, F-RD-18")
-    } else if survivors <= store.spec.min_replicas_to_write as usize {
+    } else if survivors <= store.spec.min_replicas_to_write() as usize {
         // One survivor is the primary, so `minReplicasToWrite: 1` needs 2 survivors.
         store.repair_step("a primary has fewer replicas than `minReplicasToWrite`", "F-RD-15")
     } else {
         return None;
     };
-    Some(repair.with_input(&store.field_path("replicasPerShard"), store.spec.replicas_per_shard))
+    Some(repair.with_input(&store.field_path("replicasPerShard"), store.spec.replicas_per_shard()))
 }
 
 /// The restore of a lost shard. `None` without a backup, a majority that the shard can join, or a zone to run it in.
@@ -275,11 +275,11 @@ pub(crate) fn partition_effect(store: &RedisPart<'_>) -> Effect {
         return effect;
     }
     let what = "the old primary takes writes that are dropped later";
-    let timeout = store.spec.node_timeout;
+    let timeout = store.spec.node_timeout();
     let dropped = if !store.spec.is_sentinel() {
         Term::new("dropped-writes", what, Time::up_to(timeout), "nodeTimeout (F-RD-09)")
             .with_input(&store.field_path("nodeTimeout"), timeout)
-    } else if store.spec.min_replicas_to_write > 0 {
+    } else if store.spec.min_replicas_to_write() > 0 {
         Term::new(
             "dropped-writes",
             what,
@@ -300,7 +300,7 @@ pub(crate) fn primary_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
         } else {
             "a primary is lost"
         };
-        let next = match store.spec.replicas_per_shard {
+        let next = match store.spec.replicas_per_shard() {
             0 => "its replacement is lost, too",
             _ => "the promoted replica is lost, too",
         };

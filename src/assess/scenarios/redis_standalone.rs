@@ -117,5 +117,5 @@ fn crash_loss(store: &SystemPart<'_, Redis>) -> Option<Derivation> {
         return backup::snapshot_loss(store);
     }
 
-    Some(unsaved_writes(store, &store.spec.persistence))
+    Some(unsaved_writes(store, store.spec.persistence()))
 }

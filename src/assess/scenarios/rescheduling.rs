@@ -251,12 +251,7 @@ pub(super) fn eviction_queue<T>(pods: &SystemPart<'_, T>, lost_zones: &[&str]) -
     let each = region.nodes.map_or(4, |nodes| {
         u64::from(nodes.count).div_ceil(region.zones.len().max(1) as u64)
     });
-    let listed = pods
-        .blueprint
-        .extensions()
-        .cluster
-        .iter()
-        .flat_map(|cluster| &cluster.nodes);
+    let listed = pods.blueprint.spec.cluster.iter().flat_map(|cluster| &cluster.nodes);
     let listed = listed
         .filter(|it| it.zone.as_deref() == lost_zones.last().copied())
         .count() as u64;

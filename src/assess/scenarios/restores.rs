@@ -33,7 +33,7 @@ pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad
     let blueprint = cluster.blueprint;
     let decided = time_to_decide(cluster);
     let loss = archive_loss(cluster);
-    let own = cluster.spec.backup.as_ref().map(|backup| backup.retention);
+    let own = cluster.spec.backup.as_ref().map(|backup| backup.retention());
     let policy = blueprint
         .merged_cluster(cluster)
         .block

@@ -2,7 +2,7 @@
 
 use super::rescheduling::{has_members, remaining_pods};
 use crate::assess::survival::placement::PodSite;
-use crate::blueprint::volume_claims::VolumeAccess;
+use crate::blueprint::raw::volume_claims::VolumeAccess;
 use crate::blueprint::{Blueprint, Service};
 use crate::document::Path;
 use crate::path;
@@ -23,7 +23,7 @@ fn are_apart(blueprint: &Blueprint, service: &Service, profile: &PodProfile, dom
     };
     match domain {
         PodDomain::Node => {
-            let observed = blueprint.extensions().cluster.iter().flat_map(|cluster| &cluster.nodes);
+            let observed = blueprint.spec.cluster.iter().flat_map(|cluster| &cluster.nodes);
             // Without known nodes, each pod may have one of its own.
             let share = match observed.count() {
                 0 => 1,

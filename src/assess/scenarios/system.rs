@@ -15,7 +15,7 @@ use crate::assess::detection::{self, Alarm};
 use crate::assess::migrations::{PendingMigration, pending_migrations};
 use crate::assess::state::RegionShortages;
 use crate::assess::survival::replacements::PlacedCluster;
-use crate::blueprint::declared_stores::DeclaredStore;
+use crate::blueprint::raw::declared_stores::DeclaredStore;
 use crate::blueprint::{Blueprint, ItemRef, Need, Postgres, Redis, Region, Service};
 use crate::document::{Path, Step};
 use crate::path;

@@ -6,7 +6,7 @@ use super::case::Effect;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::{RecoveryResource, Requirement};
 use crate::assess::time::Time;
-use crate::blueprint::unknown_settings::UnknownSettings;
+use crate::blueprint::raw::unknown_settings::UnknownSettings;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::path;
 
@@ -50,7 +50,7 @@ fn unknown_effect(section: &str, name: &str, settings: &UnknownSettings) -> Opti
 /// By item. The first service of a datastore stands for all of its services.
 pub(super) fn unknown_effects(blueprint: &Blueprint) -> BTreeMap<String, UnknownEffect> {
     let mut effects = BTreeMap::new();
-    for (name, service) in &blueprint.extensions().services {
+    for (name, service) in &blueprint.spec.services {
         let name = name.as_str();
         let store_item = blueprint.store_of_service(name).map(|(name, store)| store.item(name));
         for item in store_item.into_iter().chain([ItemRef::Service(name).to_string()]) {

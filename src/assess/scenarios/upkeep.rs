@@ -99,7 +99,7 @@ pub(crate) fn slow_disk(system: &System<'_>) -> Vec<FaultCase> {
     let of_redis = |store: &SystemPart<'_, Redis>| {
         switchover_effect(
             store,
-            1 + store.spec.replicas_per_shard as usize,
+            1 + store.spec.replicas_per_shard() as usize,
             store.constant_term(constant::REDIS_REFRESH).into(),
         )
     };

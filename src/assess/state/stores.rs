@@ -84,7 +84,7 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
     // The count assumes that the instances are spread as they would be without a node pool. That is known only if the
     // blueprint counts the pool's nodes, which `after_loss` checks when it is given no loss.
     let may_lose_instance = instances.running.least < instances.before;
-    if may_lose_instance && let Some(node_pool) = DatabaseNodes::new(site.blueprint, cluster) {
+    if may_lose_instance && let Some(node_pool) = DatabaseNodes::new(cluster) {
         let need = node_pool.after_loss(region, &[], 0);
         if need.is_unmet() {
             store.degrade_to(Survival::Unknown, need.reason);
@@ -97,7 +97,7 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
 
     // A standby cluster accepts no writes, so no commit there waits for a synchronous standby.
     let is_standby_cluster = cluster.role(region) == Some(PostgresRole::Standby);
-    if cluster.spec.replication.is_synchronous() && !is_standby_cluster {
+    if cluster.spec.replication().is_synchronous() && !is_standby_cluster {
         check_synchronous_standbys(&mut store, merged, instances);
     }
 
@@ -136,7 +136,7 @@ fn check_etcd(store: &mut Serving, cluster: &Postgres, members: Tally, etcd: Tal
 /// primary and its synchronous standby.
 fn check_synchronous_standbys(store: &mut Serving, merged: MergedCluster<'_>, instances: Tally) {
     let cluster = merged.cluster;
-    if cluster.spec.replication == Replication::SynchronousStrict {
+    if cluster.spec.replication() == Replication::SynchronousStrict {
         store.degrade_to(
             Survival::from_count(instances.running, 2),
             "synchronous-strict blocks writes without a standby (X-PT-12)",
@@ -310,7 +310,7 @@ fn check_sentinels(store: &mut Serving, sentinels: Tally, primaries: Tally) -> S
 
 /// Checks that each shard can accept writes. With `minReplicasToWrite: 1`, that takes 2 nodes: a primary and a replica.
 fn check_shards(store: &mut Serving, redis: &Redis, shards: &[ShardSurvival<'_>]) {
-    let needed = 1 + u64::from(redis.spec.min_replicas_to_write);
+    let needed = 1 + u64::from(redis.spec.min_replicas_to_write());
     for (number, shard) in shards.iter().enumerate() {
         let running = shard.running;
         let summary = match (running.least, running.most) {

@@ -3,8 +3,8 @@
 use crate::assess::requirement::RecoveryResource::{Backup, Secrets};
 use crate::assess::requirement::{RecoveryResource, Requirement};
 use crate::blueprint::Blueprint;
-use crate::blueprint::account::LockMode;
 use crate::blueprint::offer::{Cloud, Vendor};
+use crate::blueprint::raw::LockMode;
 use crate::blueprint::raw::{Destination, DestinationKind, Encryption, Provider, Source, SourceContent};
 use crate::blueprint::storage::{is_cloud_region, registry_region};
 use crate::blueprint::units::Duration;
@@ -115,9 +115,9 @@ impl LostAccount<'_> {
     }
 
     /// Whether a destination lies outside the account. `None` if the blueprint does not show it.
-    fn is_destination_outside(self, name: &str, destination: &Destination) -> Option<bool> {
+    fn is_destination_outside(self, destination: &Destination) -> Option<bool> {
         // `otherAccount` comes first, because the provider alone cannot reveal a second account at the same provider.
-        let declared = self.blueprint.extensions().destination(name).other_account;
+        let declared = destination.other_account;
         let by_provider = self.is_outside(AccountProvider::of_destination(destination));
         // A directory has no provider, and is taken to be on the account's own machines.
         let by_kind = (destination.kind == DestinationKind::Directory).then_some(false);
@@ -131,7 +131,7 @@ impl LostAccount<'_> {
         let at = owner.key("otherAccount");
         let elsewhere = "send backups to a destination in another account, and set `otherAccount: true` in it";
 
-        match (self.is_destination_outside(name, destination), self.fault) {
+        match (self.is_destination_outside(destination), self.fault) {
             (Some(true), AccountFault::Deleted) => Backup.met(&at, format!("{owner} is outside the account")),
             // The intruder also gets the credential with which the system writes to the other account.
             (Some(true), AccountFault::Encrypted) => Backup.assumed(
@@ -178,13 +178,12 @@ impl LostAccount<'_> {
 
     fn lock_mode(self, name: &str, destination: &Destination) -> Requirement {
         let at = path!["backup", name, "lock"];
-        let written = self.blueprint.extensions().destination(name);
         let platform = &self.blueprint.spec.platform;
         let firm = format!("nobody can lift the lock of backup.{name}");
         let fix = "make the lock permanent at the provider, and set `lock: compliance`";
         match (
-            written.lock,
-            AccountProvider::of_destination(destination).filter(|_| !written.is_in_other_account()),
+            destination.lock,
+            AccountProvider::of_destination(destination).filter(|_| !destination.is_in_other_account()),
         ) {
             (Some(LockMode::Compliance), _) => Backup.met(&at, firm),
             (Some(LockMode::Governance), _) => {

@@ -7,8 +7,8 @@ use crate::assess::requirement::Requirement;
 use crate::blueprint::cloudnative::ENDLESS_RETENTION;
 use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::names::stanza;
-use crate::blueprint::observed_instances::FailingPart;
 use crate::blueprint::postgres_settings::{Archiver, parameter_path, parameter_value, parse_archiver, parse_bool};
+use crate::blueprint::raw::observed_instances::FailingPart;
 use crate::blueprint::raw::{AppendFsync, DestinationKind, Reference, SourceContent, StorePlatform};
 use crate::blueprint::units::Duration;
 use crate::blueprint::vendor::{DAY, ManagedStore, Vendor};
@@ -58,7 +58,7 @@ pub(crate) fn is_never_exported(blueprint: &Blueprint, store: &Redis) -> bool {
 
 /// Whether a Redis keeps nothing on its disks, so that a restarted primary empties its replicas.
 pub(crate) fn restarts_empty(store: &Redis) -> bool {
-    let persistence = &store.spec.persistence;
+    let persistence = store.spec.persistence();
     store.is_self_hosted() && persistence.append_fsync == AppendFsync::Never && persistence.snapshots.is_empty()
 }
 
@@ -139,7 +139,8 @@ fn doubtful_archive(blueprint: &Blueprint, merged: MergedCluster<'_>) -> Option<
         let at = path!["postgres", cluster.name, "version"];
         let reason = format!(
             "{} may run another major version than {}, and a backup can be restored only with its own",
-            cluster.name, cluster.spec.version
+            cluster.name,
+            cluster.spec.version()
         );
         return Some(Backup.unknown(&at, reason, format!("set `{at}` to the major version that runs now")));
     }

@@ -11,10 +11,10 @@ use crate::assess::requirement::RecoveryResource::{Backup, Standby};
 use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::Blueprint;
-use crate::blueprint::declared_stores::{DeclaredBackup, DeclaredStore, RunBy, StoreStandby, UNREAD_BACKUP};
 use crate::blueprint::offer::BackupLocation;
+use crate::blueprint::raw::declared_stores::{DeclaredBackup, DeclaredStore, RunBy, StoreStandby, UNREAD_BACKUP};
+use crate::blueprint::raw::volume_claims::VolumeScope;
 use crate::blueprint::units::Duration;
-use crate::blueprint::volume_claims::VolumeScope;
 use crate::document::Path;
 use crate::path;
 use crate::plan::pod_volumes::pod_volumes;
@@ -330,7 +330,7 @@ impl CopySearch<'_> {
     ) -> Requirement {
         let vendor_location = self.store.vendor().map(|vendor| vendor.offer().backup_location);
         let is_in_store_region = is_in_cluster(backup) || vendor_location == Some(BackupLocation::StoreRegion);
-        let claims = &self.blueprint.extensions().claims;
+        let claims = &self.blueprint.spec.claims;
         let claim = backup.claim.as_deref().and_then(|name| claims.get(name));
         let is_on_global_volume = claim.is_some_and(|claim| claim.scope == Some(VolumeScope::Global));
         let survives = match &backup.region {
@@ -376,7 +376,7 @@ impl CopySearch<'_> {
         };
         let claim = self
             .blueprint
-            .extensions()
+            .spec
             .claims
             .get(name.as_str())
             .cloned()

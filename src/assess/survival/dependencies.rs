@@ -56,10 +56,7 @@ pub(crate) fn awaits_own_promotion(lost: LostRegions<'_>, name: &str) -> bool {
             .get(name)
             .is_some_and(|external| external.critical)
         && has_own_promotion(blueprint)
-        && blueprint
-            .extensions()
-            .external_region(name)
-            .is_none_or(|place| lost.contains(place))
+        && blueprint.external_region(name).is_none_or(|place| lost.contains(place))
 }
 
 pub(crate) fn external_requirement(lost: LostRegions<'_>, name: &str, external: &External) -> Requirement {
@@ -74,7 +71,7 @@ pub(crate) fn external_requirement(lost: LostRegions<'_>, name: &str, external: 
         let spec = &blueprint.spec;
         is_cloud_region(place) || blueprint.region(place).is_some() || spec.reserve_regions.contains_key(place)
     };
-    match (blueprint.extensions().external_region(name), named_region(lost, host)) {
+    match (blueprint.external_region(name), named_region(lost, host)) {
         (Some(place), _) if is_promoted => Dependency.assumed(
             &at,
             format!("your own steps in the `promote` phase move {item} out of {place}"),

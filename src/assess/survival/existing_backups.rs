@@ -5,9 +5,9 @@ use super::declared::{CopySearch, StoreCopy};
 use super::volumes::VolumeFault;
 use crate::assess::derivation::Derivation;
 use crate::assess::requirement::Requirement;
-use crate::blueprint::declared_stores::{DeclaredBackup, DeclaredStore};
 use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::raw::Name;
+use crate::blueprint::raw::declared_stores::{DeclaredBackup, DeclaredStore};
 use crate::blueprint::storage::is_cloud_region;
 use crate::blueprint::{Blueprint, ItemRef, Postgres};
 use crate::document::url::UrlParts;
@@ -86,7 +86,7 @@ impl<'a> ExistingBackups<'a> {
             let endpoint = destination
                 .endpoint
                 .as_ref()
-                .filter(|_| merged.archive.path.is_some())?;
+                .filter(|_| merged.own_archive_path().is_some())?;
             let name = merged.cluster.spec.backup.as_ref()?.to.first()?.parts().1;
             (path!["backup", name, "endpoint"], endpoint.as_str())
         };

@@ -10,12 +10,14 @@ use crate::path;
 /// The place for the certificate of each region, unless a controller or the provider supplies it.
 pub(crate) fn manual_certificate_location(blueprint: &Blueprint) -> Option<&'static str> {
     let edge = &blueprint.spec.edge;
-    match edge.ingress {
+    match edge.ingress() {
         // The certificate of an ALB is in ACM, whatever the issuer.
         Ingress::Alb => Some("in ACM"),
-        Ingress::GatewayApi if blueprint.shares_gateway() => Some("at its shared Gateway"),
-        Ingress::GatewayApi | Ingress::Nginx if edge.tls.issuer.is_none() => Some("in a Secret of its cluster"),
-        Ingress::GatewayApi | Ingress::Nginx | Ingress::None | Ingress::GoogleGlobal => None,
+        Ingress::GatewayApi if blueprint.spec.edge.shares_gateway() => Some("at its shared Gateway"),
+        Ingress::GatewayApi | Ingress::Nginx | Ingress::Plain if edge.tls.issuer.is_none() => {
+            Some("in a Secret of its cluster")
+        }
+        Ingress::GatewayApi | Ingress::Nginx | Ingress::Plain | Ingress::None | Ingress::GoogleGlobal => None,
     }
 }
 
@@ -95,10 +97,10 @@ fn load_balancer_requirement(region: &Region, record: Option<&Record<'_>>) -> Re
 pub(crate) fn health_check_requirement(blueprint: &Blueprint, record: &Record<'_>) -> Requirement {
     let ingress = RecoveryResource::Ingress;
     let at = path!["dns", "records", record.label, "health"];
-    let path = &record.spec.health.path;
+    let path = record.spec.health.path();
     let regional_host = names::regional_host(&record.host, "REGION");
     match blueprint.health_evidence(record) {
-        HealthEvidence::Readiness { service } if blueprint.shares_gateway() => ingress.assumed(
+        HealthEvidence::Readiness { service } if blueprint.spec.edge.shares_gateway() => ingress.assumed(
             &path!["edge", "gateway"],
             format!("the shared Gateway and {service} accept the health checks for {regional_host}"),
         ),

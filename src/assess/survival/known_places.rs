@@ -5,7 +5,7 @@ use crate::assess::counts::describe_share;
 use crate::assess::requirement::RecoveryResource::{Placement, Volume};
 use crate::assess::requirement::Requirement;
 use crate::blueprint::raw::WorkloadKind;
-use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
+use crate::blueprint::raw::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Blueprint, Service};
 use crate::kubernetes::scheduling::{MemberSpread, PodDomain};
 use crate::path;
@@ -117,12 +117,7 @@ impl<'a> PodSite<'a> {
                 format!("all node pools of {} have one node size", self.region.name),
             ));
         }
-        let Some(cluster) = blueprint
-            .extensions()
-            .cluster
-            .as_ref()
-            .filter(|_| self.region.is_primary())
-        else {
+        let Some(cluster) = blueprint.spec.cluster.as_ref().filter(|_| self.region.is_primary()) else {
             return all;
         };
         let is_zone = !self.lost_zones.is_empty();

@@ -6,9 +6,9 @@ use serde_json::Value;
 
 use super::placement::PodLimit;
 use crate::assess::requirement::RecoveryResource::Placement;
-use crate::blueprint::cluster_nodes::ObservedNode;
-use crate::blueprint::pod_place::PodPlace;
 use crate::blueprint::raw::Fields;
+use crate::blueprint::raw::cluster_nodes::ObservedNode;
+use crate::blueprint::raw::pod_place::PodPlace;
 use crate::blueprint::{Blueprint, Service};
 use crate::document::Path;
 use crate::kubernetes::node_selection::{NodeSelection, REQUIRED};

@@ -2,8 +2,8 @@
 
 use crate::assess::requirement::RecoveryResource::{Capacity, Placement};
 use crate::assess::requirement::Requirement;
-use crate::blueprint::cluster_spec::{CnpgBlock, KeptGroup};
-use crate::blueprint::{Blueprint, Postgres, Region};
+use crate::blueprint::raw::cluster_spec::{CnpgBlock, KeptGroup};
+use crate::blueprint::{Postgres, Region};
 use crate::document::Path;
 use crate::kubernetes::node_selection::REQUIRED;
 use crate::path;
@@ -15,8 +15,8 @@ pub(crate) struct DatabaseNodes<'a> {
 
 impl<'a> DatabaseNodes<'a> {
     /// `None` if the members may run on any node.
-    pub(crate) fn new(blueprint: &'a Blueprint, cluster: &Postgres) -> Option<Self> {
-        let block = blueprint.extensions().cnpg_block(&cluster.name)?;
+    pub(crate) fn new(cluster: &'a Postgres) -> Option<Self> {
+        let block = cluster.spec.kubernetes.as_ref()?;
         let is_narrowed = block.node_selector().next().is_some()
             || block.spec.at("affinity.nodeAffinity")[REQUIRED].is_object()
             || !block.eligible_nodes.is_empty();

@@ -4,7 +4,7 @@ use super::volumes::VolumeFault;
 use crate::assess::requirement::RecoveryResource::Placement;
 use crate::assess::requirement::Requirement;
 use crate::blueprint::Region;
-use crate::blueprint::volume_claims::VolumeScope;
+use crate::blueprint::raw::volume_claims::VolumeScope;
 use crate::path;
 use crate::plan::pod_profile::{DomainRule, DomainRuleKind, NodeSubset, PodDomain, PodProfile};
 

@@ -4,7 +4,7 @@ use crate::assess::derivation::Term;
 use crate::assess::requirement::{RecoveryResource, Requirement};
 use crate::assess::time::Time;
 use crate::blueprint::Service;
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::service::{LIVENESS, START, STARTUP};
 use crate::blueprint::units::Duration;
 use crate::path;

@@ -11,9 +11,9 @@ use super::placement::PodLimit;
 use crate::assess::requirement::RecoveryResource::{Capacity, ControlPlane, Placement, Volume};
 use crate::assess::requirement::Requirement;
 use crate::blueprint::Blueprint;
-use crate::blueprint::cluster_nodes::{NodeRoom, ObservedCluster, ObservedNode};
-use crate::blueprint::pod_place::PodPlace;
-use crate::blueprint::volume_claims::VolumeScope;
+use crate::blueprint::raw::cluster_nodes::{NodeRoom, ObservedCluster, ObservedNode};
+use crate::blueprint::raw::pod_place::PodPlace;
+use crate::blueprint::raw::volume_claims::VolumeScope;
 use crate::document::Path;
 use crate::kubernetes::node_selection::NodeSelection;
 use crate::path;
@@ -131,7 +131,7 @@ fn shared_claims(blueprint: &Blueprint) -> BTreeMap<String, (String, String)> {
 
 impl PlacedCluster {
     pub(crate) fn new(blueprint: &Blueprint) -> Self {
-        let mut cluster = blueprint.extensions().cluster.clone().unwrap_or_default();
+        let mut cluster = blueprint.spec.cluster.clone().unwrap_or_default();
         for node in &mut cluster.nodes {
             node.zone = node
                 .zone

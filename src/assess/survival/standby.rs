@@ -46,7 +46,7 @@ fn replay_requirement(cluster: &Postgres) -> Requirement {
 pub(crate) fn local_standby(cluster: &Postgres) -> Requirement {
     const COMMIT: &str = "synchronous_commit";
     let waits = parameter_value(cluster, COMMIT).is_some_and(|value| value.eq_ignore_ascii_case("remote_apply"));
-    if waits && cluster.spec.replication.is_synchronous() {
+    if waits && cluster.spec.replication().is_synchronous() {
         return Standby.met(
             &parameter_path(cluster, COMMIT),
             "each commit waits until a standby has replayed it",

@@ -120,7 +120,7 @@ impl<'a> StartupSources<'a> {
                 };
                 (cluster.is_self_hosted() || has_own_backups).then(|| {
                     let mut needs = self.requirements(&blueprint.postgres_images(cluster), images, secrets);
-                    needs.extend(DatabaseNodes::new(blueprint, cluster).map(|nodes| nodes.assumed_room()));
+                    needs.extend(DatabaseNodes::new(cluster).map(|nodes| nodes.assumed_room()));
                     needs
                 })
             }),

@@ -3,7 +3,7 @@
 use super::lost_regions::LostRegions;
 use crate::assess::requirement::RecoveryResource::{Backup, Volume};
 use crate::assess::requirement::{Requirement, RequirementStatus};
-use crate::blueprint::volume_claims::VolumeScope;
+use crate::blueprint::raw::volume_claims::VolumeScope;
 use crate::document::Path;
 use crate::plan::pod_volumes::{PodVolume, VolumeOrigin};
 

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::blueprint::extensions::Extensions;
 use crate::blueprint::raw::{self, HealthProtocol, Ingress};
 use crate::blueprint::{Blueprint, Derived, names, strategy};
 use crate::document::Path;
@@ -115,20 +114,13 @@ pub(crate) enum HealthFault {
 /// The health checks of one record, with the public services of its host.
 pub(crate) struct RecordHealth<'a> {
     spec: &'a raw::Blueprint,
-    extensions: &'a Extensions,
     check: &'a raw::HealthCheck,
-    is_path_written: bool,
     /// The service with the shortest route comes first, because it stands best for the whole host.
     services: Vec<(&'a str, &'a raw::Service)>,
 }
 
 impl<'a> RecordHealth<'a> {
-    pub(crate) fn new(
-        spec: &'a raw::Blueprint,
-        extensions: &'a Extensions,
-        label: &str,
-        record: &'a raw::Record,
-    ) -> Self {
+    pub(crate) fn new(spec: &'a raw::Blueprint, label: &str, record: &'a raw::Record) -> Self {
         let zone = spec.route53().map_or("", |dns| dns.zone.as_str());
         let host = names::record_host(label, zone);
         let mut services: Vec<_> = spec
@@ -140,9 +132,7 @@ impl<'a> RecordHealth<'a> {
         services.sort_by_key(|(_, service)| route_prefix(service).len());
         Self {
             spec,
-            extensions,
             check: &record.health,
-            is_path_written: !extensions.unwritten_health_paths.contains(label),
             services,
         }
     }
@@ -151,14 +141,14 @@ impl<'a> RecordHealth<'a> {
         if let Some(evidence) = self.ingress_evidence() {
             return evidence;
         }
-        if let Some(service) = self.service_probed_at(self.check.path.as_str()) {
-            return if !self.is_path_written && self.probe_sets_host(service) {
+        if let Some(service) = self.service_probed_at(self.check.path()) {
+            return if self.check.path.is_none() && self.probe_sets_host(service) {
                 HealthEvidence::Unknown(HealthDoubt::HostHeader { service })
             } else {
                 HealthEvidence::Readiness { service }
             };
         }
-        if self.is_path_written {
+        if self.check.path.is_some() {
             return self
                 .doubt_about_written_path()
                 .map_or(HealthEvidence::Stated, HealthEvidence::Unknown);
@@ -173,7 +163,7 @@ impl<'a> RecordHealth<'a> {
 
     /// A path that the service declares only for a separate port, such as a management port, is no evidence.
     fn doubt_about_written_path(&self) -> Option<HealthDoubt<'a>> {
-        let path = self.check.path.as_str();
+        let path = self.check.path();
         let routed = self.routed_service(path)?;
         let entry = self.services.iter().find(|(name, _)| *name == routed)?;
         let declared = entry.1.probes.readiness.as_ref()?.http.as_ref()?;
@@ -182,11 +172,7 @@ impl<'a> RecordHealth<'a> {
     }
 
     fn probe_sets_host(&self, service: &str) -> bool {
-        let block = self
-            .extensions
-            .services
-            .get(service)
-            .and_then(|own| own.kubernetes.as_ref());
+        let block = self.spec.services.get(service).and_then(|own| own.kubernetes.as_ref());
         let Some(probe) = block.and_then(|block| block.fields.common.container.0.get("readinessProbe")) else {
             return false;
         };
@@ -204,7 +190,7 @@ impl<'a> RecordHealth<'a> {
             return None;
         }
         let edge = &self.spec.edge;
-        let is_istio = edge.ingress == Ingress::GatewayApi && edge.gateway.is_istio();
+        let is_istio = edge.ingress() == Ingress::GatewayApi && edge.gateway.is_istio();
         match (self.check.protocol, self.check.port) {
             (HealthProtocol::Https, None | Some(443)) => {
                 (edge.tls.minimum == raw::TlsVersion::Tls13).then_some(HealthEvidence::Fails(HealthFault::TlsVersion))
@@ -212,14 +198,18 @@ impl<'a> RecordHealth<'a> {
             (HealthProtocol::Http, None | Some(80)) => Some(HealthEvidence::Redirected),
             (HealthProtocol::Http, Some(ISTIO_STATUS_PORT)) if is_istio => None,
             // The user installs nginx, and may have opened further ports of its Service.
-            (_, Some(port)) if edge.ingress == Ingress::Nginx && port != 80 && port != 443 => None,
+            (_, Some(port))
+                if matches!(edge.ingress(), Ingress::Nginx | Ingress::Plain) && port != 80 && port != 443 =>
+            {
+                None
+            }
             (_, Some(port)) => Some(HealthEvidence::Fails(HealthFault::ClosedPort(port))),
         }
     }
 
     fn renders_route(&self, service: &raw::Service) -> bool {
-        let has_ingress = match self.spec.edge.ingress {
-            Ingress::GatewayApi | Ingress::Nginx | Ingress::Alb => true,
+        let has_ingress = match self.spec.edge.ingress() {
+            Ingress::GatewayApi | Ingress::Nginx | Ingress::Plain | Ingress::Alb => true,
             Ingress::None | Ingress::GoogleGlobal => false,
         };
         has_ingress && service.platform == raw::ServicePlatform::Kubernetes
@@ -263,7 +253,7 @@ impl<'a> RecordHealth<'a> {
     /// The path for a record that sets none, and the service that declares it.
     fn derived_path(&self) -> Option<(&'a str, &'a str)> {
         // If the constant default reaches a readiness probe, it stays. Another path would replace the running checks.
-        let default = self.check.path.as_str();
+        let default = self.check.path();
         if let Some(service) = self.service_probed_at(default) {
             return Some((default, service));
         }
@@ -285,15 +275,12 @@ fn is_below(path: &str, prefix: &str) -> bool {
 }
 
 /// Gives each record without a `health.path` the readiness path of a service behind it, where there is one.
-pub(in crate::blueprint) fn derive_paths(
-    spec: &mut raw::Blueprint,
-    extensions: &Extensions,
-) -> BTreeMap<String, Derived> {
+pub(in crate::blueprint) fn derive_paths(spec: &mut raw::Blueprint) -> BTreeMap<String, Derived> {
     let mut paths = BTreeMap::new();
     let mut derived = BTreeMap::new();
     for (label, record) in spec.route53().into_iter().flat_map(|dns| &dns.records) {
-        let health = RecordHealth::new(spec, extensions, label, record);
-        let Some((path, service)) = health.derived_path().filter(|_| !health.is_path_written) else {
+        let health = RecordHealth::new(spec, label, record);
+        let Some((path, service)) = health.derived_path().filter(|_| record.health.path.is_none()) else {
             continue;
         };
         paths.insert(label.clone(), raw::UrlPath::new(path));
@@ -307,15 +294,13 @@ pub(in crate::blueprint) fn derive_paths(
     }
 
     for (label, record) in spec.dns.iter_mut().flat_map(|dns| &mut dns.records) {
-        if let Some(path) = paths.remove(label) {
-            record.health.path = path;
-        }
+        record.health.derived_path = paths.remove(label);
     }
     derived
 }
 
 impl Blueprint {
     pub(crate) fn health_evidence<'a>(&'a self, record: &super::Record<'a>) -> HealthEvidence<'a> {
-        RecordHealth::new(&self.spec, &self.extensions, record.label, record.spec).evidence()
+        RecordHealth::new(&self.spec, record.label, record.spec).evidence()
     }
 }

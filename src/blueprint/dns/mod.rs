@@ -9,7 +9,6 @@ pub mod zones;
 
 use std::collections::BTreeSet;
 
-use super::extensions::Extensions;
 use super::failover_order::FailoverOrder;
 use super::raw::{self, DnsFailover, Routing};
 use super::{Blueprint, Region, names};
@@ -120,21 +119,9 @@ impl Record<'_> {
 }
 
 /// The records of a blueprint. `regions` has the primary first.
-///
-/// The released structs have no field for `failoverTo`, so the regions take over in the default order here.
-/// `Plan::records` has the order that the blueprint names.
-pub fn records<'a>(spec: &'a raw::Blueprint, regions: &'a [Region]) -> Vec<Record<'a>> {
-    records_in_order(spec, &Extensions::default(), regions)
-}
-
-/// The records of a blueprint, with the order of `failoverTo`.
-pub(super) fn records_in_order<'a>(
-    spec: &'a raw::Blueprint,
-    extensions: &Extensions,
-    regions: &'a [Region],
-) -> Vec<Record<'a>> {
+pub(super) fn records<'a>(spec: &'a raw::Blueprint, regions: &'a [Region]) -> Vec<Record<'a>> {
     let Some(dns) = spec.route53() else { return Vec::new() };
-    let failover_order = FailoverOrder::new(spec, extensions, regions);
+    let failover_order = FailoverOrder::new(spec, regions);
     dns.records
         .iter()
         .map(|(label, record)| build_record(spec, regions, failover_order, label, record))
@@ -144,14 +131,14 @@ pub(super) fn records_in_order<'a>(
 impl Blueprint {
     /// The records in Route 53.
     pub(crate) fn dns_records(&self) -> Vec<Record<'_>> {
-        records_in_order(&self.spec, &self.extensions, &self.regions)
+        records(&self.spec, &self.regions)
     }
 }
 
 fn build_record<'a>(
     spec: &'a raw::Blueprint,
     regions: &'a [Region],
-    failover_order: FailoverOrder<'a, '_>,
+    failover_order: FailoverOrder<'a>,
     label: &'a str,
     record: &'a raw::Record,
 ) -> Record<'a> {

@@ -130,7 +130,7 @@ impl Claims {
         let cluster = blueprint
             .postgres(set.name)
             .filter(|_| set.method == backup_sets::Method::Barman);
-        let own_path = cluster.and_then(|cluster| blueprint.merged_cluster(cluster).archive.path.as_deref());
+        let own_path = cluster.and_then(|cluster| blueprint.merged_cluster(cluster).own_archive_path());
         for directory in &set.directories {
             let base = blueprint
                 .spec
@@ -280,10 +280,10 @@ fn claim_cluster_addresses(blueprint: &Blueprint, claims: &mut Claims) {
 /// Whether the namespace gets a load balancer of its own: for its group of Ingresses, or for its Gateway.
 fn renders_balancer(blueprint: &Blueprint) -> bool {
     let is_served = |service: &Service| service.on_kubernetes() && service.is_public();
-    let has_own = match blueprint.spec.edge.ingress {
+    let has_own = match blueprint.spec.edge.ingress() {
         raw::Ingress::Alb => true,
-        raw::Ingress::GatewayApi => blueprint.owns_istio_gateway(),
-        raw::Ingress::Nginx | raw::Ingress::None | raw::Ingress::GoogleGlobal => false,
+        raw::Ingress::GatewayApi => blueprint.spec.edge.owns_istio_gateway(),
+        raw::Ingress::Nginx | raw::Ingress::Plain | raw::Ingress::None | raw::Ingress::GoogleGlobal => false,
     };
     has_own && blueprint.services.iter().any(is_served)
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use super::{Node, NodePosition, RedisPlacement, separate_replicas};
 use crate::blueprint::raw;
-use crate::blueprint::redis_layout::{LayoutEntry, ShardEntries};
+use crate::blueprint::raw::redis_layout::{LayoutEntry, ShardEntries};
 
 impl RedisPlacement<'_> {
     /// The listed nodes, and a new node at each position that has no usable entry.

@@ -81,7 +81,7 @@ pub struct Adopted {
     /// the workload is down. Without it, `hagen assess` assumes the worst placement that the constraints allow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [[{"zone": "us-east-1a", "node": "node-1"}]]))]
-    pub(crate) places: Option<Vec<crate::blueprint::pod_place::PodPlace>>,
+    pub(crate) places: Option<Vec<crate::blueprint::raw::pod_place::PodPlace>>,
     /// The number of nodes that the pod's `nodeName`, `nodeSelector`, node affinity and tolerations allow, by zone.
     /// Only `hagen assess` uses this field.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::prose;
 use crate::blueprint::units::{Duration, Percent};
 
 const DATE: &str = "^[0-9]{4}-[0-9]{2}-[0-9]{2}$";
@@ -36,6 +37,12 @@ pub struct Assessment {
     /// The share of failures that hit redundant regions or fallbacks together. Without it, they count as independent (X-AV-3).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_cause: Option<OwnShare>,
+    /// The parts of the system that this blueprint leaves out, one sentence each. `hagen import` writes what it could
+    /// not read. `hagen assess` lists them as not checked, and its headline is then never green.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["Kafka events: hagen does not know this kind"]]))]
+    #[serde(deserialize_with = "prose::joined")]
+    pub(crate) unread: Vec<String>,
 }
 
 /// The frequency of a scenario.

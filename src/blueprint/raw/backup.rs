@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::postgres::seconds;
+use super::cluster_spec::ServerName;
 use super::{AbsolutePath, Cron, Host, Name, Reference, SecretRef, SqlName};
 use crate::blueprint::units::Duration;
 
@@ -19,6 +19,10 @@ pub struct Near<'a> {
 }
 
 impl Destination {
+    pub(crate) fn is_in_other_account(&self) -> bool {
+        self.other_account == Some(true)
+    }
+
     /// The replica in this region if there is one, otherwise the destination itself.
     pub fn near(&self, region: &str) -> Near<'_> {
         match (&self.replica_bucket, &self.replicate_to) {
@@ -140,6 +144,23 @@ pub struct Destination {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "backup", "key": "secret-key"}]))]
     pub secret_key: Option<SecretRef>,
+    /// Whether the bucket belongs to an account or project that the system's administrators do not control. Terraform
+    /// does not create such a bucket. Without this field, hagen assumes one account per provider.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) other_account: Option<bool>,
+    /// Who can remove the `immutable` lock. This field informs the assessment and does not configure the lock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) lock: Option<LockMode>,
+}
+
+/// Who can remove the lock of a destination.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum LockMode {
+    /// Nobody: S3's compliance mode, or a locked retention policy.
+    Compliance,
+    /// An administrator: S3's governance mode, or a retention policy that is not locked.
+    Governance,
 }
 
 /// The type of storage.
@@ -190,11 +211,13 @@ pub struct PostgresBackup {
     pub incremental: Option<Cron>,
     /// The maximum time before written data is archived. You lose this much data if only the archive survives (X-PG-1).
     /// A shorter time makes more WAL files, and so a longer restore (X-PG-7).
-    #[serde(default = "seconds::<60>")]
-    pub archive_timeout: Duration,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = DEFAULT_ARCHIVE_TIMEOUT))]
+    pub archive_timeout: Option<Duration>,
     /// The retention of backups and their WAL.
-    #[serde(default = "default_retention")]
-    pub retention: Duration,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = DEFAULT_RETENTION))]
+    pub retention: Option<Duration>,
     /// The destinations, in order: the first is repository 1.
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [["backup.store"]]))]
@@ -236,6 +259,35 @@ pub struct PostgresBackup {
     /// members read each other's files through the pgBackRest server, which requires a client certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<BackupSource>,
+    /// With CloudNativePG, the whole path of the archive in the bucket. Default: the destination's `path`, followed by
+    /// `/SYSTEM/cloudnative-pg/CLUSTER`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(
+        regex(pattern = r"^(/|(/[.]{0,2}[A-Za-z0-9_@=-][A-Za-z0-9_@=.-]*)+/?)$"),
+        length(max = 255)
+    )]
+    #[schemars(extend("examples" = ["/cnpg"]))]
+    pub(crate) path: Option<String>,
+    /// With CloudNativePG, the directory below `path` that each region archives to, by region. Generation N appends
+    /// `-gN`. Default: the region's name, or `ID-REGION` with `instance.id`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"us-east-1": "shop-db"}]))]
+    pub(crate) server_names: BTreeMap<String, ServerName>,
+}
+
+const DEFAULT_ARCHIVE_TIMEOUT: Duration = Duration::from_secs(60);
+const DEFAULT_RETENTION: Duration = Duration::from_secs(30 * 86_400);
+
+impl PostgresBackup {
+    /// The archive timeout, as written or by default.
+    pub fn archive_timeout(&self) -> Duration {
+        self.archive_timeout.unwrap_or(DEFAULT_ARCHIVE_TIMEOUT)
+    }
+
+    /// The retention, as written or by default.
+    pub fn retention(&self) -> Duration {
+        self.retention.unwrap_or(DEFAULT_RETENTION)
+    }
 }
 
 /// A query that tests restored data.
@@ -253,10 +305,6 @@ pub struct DataCheck {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop"]))]
     pub database: Option<SqlName>,
-}
-
-fn default_retention() -> Duration {
-    Duration::from_secs(30 * 86_400)
 }
 
 /// The instance that backups read from.

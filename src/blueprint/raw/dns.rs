@@ -119,15 +119,19 @@ pub enum DnsFailover {
 }
 
 /// The Route 53 health check of each region.
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"path": "/health/ready", "interval": "10s"}]))]
 pub struct HealthCheck {
     /// The path to probe, with any query. Default: the readiness path of a service behind the record. If no route
     /// leads to one, hagen probes `/health/ready` and warns, and the failover is UNKNOWN.
-    #[serde(default = "default_path")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "super::text::probe_path_schema")]
-    pub path: UrlPath,
+    #[schemars(extend("default" = DEFAULT_HEALTH_PATH))]
+    pub path: Option<UrlPath>,
+    /// The readiness path that `resolve` finds for a record without `path`.
+    #[serde(skip)]
+    pub(crate) derived_path: Option<UrlPath>,
     /// HTTPS or HTTP.
     #[serde(default)]
     pub protocol: HealthProtocol,
@@ -145,9 +149,7 @@ pub struct HealthCheck {
     pub failures: u32,
 }
 
-fn default_path() -> UrlPath {
-    UrlPath::new("/health/ready")
-}
+const DEFAULT_HEALTH_PATH: &str = "/health/ready";
 fn ten_seconds() -> Duration {
     Duration::from_secs(10)
 }
@@ -155,10 +157,28 @@ const fn three() -> u32 {
     3
 }
 
+impl HealthCheck {
+    /// The path to probe: as written, as derived, or by default.
+    pub fn path(&self) -> &str {
+        let known = self.path.as_ref().or(self.derived_path.as_ref());
+        known.map_or(DEFAULT_HEALTH_PATH, UrlPath::as_str)
+    }
+
+    /// Whether every field has its default, be it written or not.
+    pub(crate) fn has_default_values(&self) -> bool {
+        let others = Self {
+            path: None,
+            ..self.clone()
+        };
+        others == Self::default() && self.path() == DEFAULT_HEALTH_PATH
+    }
+}
+
 impl Default for HealthCheck {
     fn default() -> Self {
         Self {
-            path: default_path(),
+            path: None,
+            derived_path: None,
             protocol: HealthProtocol::default(),
             port: None,
             interval: ten_seconds(),

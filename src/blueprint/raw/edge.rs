@@ -14,8 +14,9 @@ pub struct Edge {
     #[serde(default)]
     pub tls: EdgeTls,
     /// The ingress that receives external requests.
-    #[serde(default)]
-    pub ingress: Ingress,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = Ingress::default()))]
+    pub ingress: Option<Ingress>,
     /// The Gateway that routes attach to, with `ingress: gateway-api`.
     #[serde(default)]
     pub gateway: Gateway,
@@ -26,12 +27,36 @@ pub struct Edge {
     /// The service mesh; without it none is rendered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mesh: Option<Mesh>,
+    /// The IngressClass, if it is not called `nginx` or `alb`. Without `ingress`, hagen renders plain Ingresses of this
+    /// class, and needs the controller's `namespace`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["traefik"]))]
+    pub(crate) ingress_class: Option<ObjectName>,
 }
 
 impl Edge {
+    /// The ingress, as written or by default.
+    pub fn ingress(&self) -> Ingress {
+        match self.ingress {
+            Some(written) => written,
+            None if self.ingress_class.is_some() => Ingress::Plain,
+            None => Ingress::default(),
+        }
+    }
+
+    /// Whether others own the Gateway, its proxies and its certificate.
+    pub(crate) const fn shares_gateway(&self) -> bool {
+        self.gateway.namespace.is_some()
+    }
+
+    /// Whether hagen configures the proxies and the load balancer of the Gateway, if there is one.
+    pub(crate) fn owns_istio_gateway(&self) -> bool {
+        self.gateway.is_istio() && !self.shares_gateway()
+    }
+
     /// Whether requests from the outside come through a proxy of the mesh.
     pub fn in_mesh(&self) -> bool {
-        self.mesh.is_some() && self.ingress == Ingress::GatewayApi && self.gateway.is_istio()
+        self.mesh.is_some() && self.ingress() == Ingress::GatewayApi && self.gateway.is_istio()
     }
 
     /// Whether pods join the mesh without sidecars; a waypoint then applies the settings of calls between services.
@@ -102,6 +127,9 @@ pub enum Ingress {
     None,
     /// Google's global load balancer, for services on Cloud Run. It has one address for all regions.
     GoogleGlobal,
+    /// Plain Ingresses, for a controller of which hagen knows only `ingressClass`. It cannot be written.
+    #[serde(skip)]
+    Plain,
 }
 
 /// The Gateway of the Gateway API.
@@ -114,6 +142,15 @@ pub struct Gateway {
     /// The Gateway's name. Without `namespace`, hagen renders it into the namespace of the system.
     #[serde(default = "default_name")]
     pub name: Name,
+    /// The namespace of an existing Gateway. hagen then renders only the routes, and no certificate. It is also the
+    /// default of `edge.namespace`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["gateways"]))]
+    pub(crate) namespace: Option<Name>,
+    /// The listener of that Gateway to which the routes attach. Default: every listener that admits them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["https"]))]
+    pub(crate) listener: Option<ObjectName>,
 }
 
 impl Gateway {
@@ -146,6 +183,8 @@ impl Default for Gateway {
         Self {
             class: default_class(),
             name: default_name(),
+            namespace: None,
+            listener: None,
         }
     }
 }

@@ -4,40 +4,57 @@
 //! `resolve` fills in. Editors and `hagen explain` show the doc comments, and field lists show only the first line, so
 //! end that line with a complete sentence.
 
+pub(crate) mod accepted_risks;
 mod adopted;
 mod assessment;
 mod aws;
 mod backup;
+pub(crate) mod block;
 mod brokers;
+pub(crate) mod cluster_nodes;
+pub(crate) mod cluster_spec;
 mod connections;
 mod cross_region;
+pub(crate) mod declared_stores;
 mod dns;
+pub(crate) mod doubts;
 mod edge;
 mod endpoint;
 mod google;
 mod hosted;
 mod managed;
+pub(crate) mod migration;
 mod monitoring;
 mod needs;
 mod objectives;
+pub(crate) mod observed_instances;
 mod operations;
 mod own_steps;
+pub(crate) mod pod_place;
 mod postgres;
 pub(crate) mod prose;
 mod recovery;
 mod redis;
+pub(crate) mod redis_layout;
 mod region;
 mod resources;
+pub(crate) mod secret_entries;
 mod service;
 mod sources;
 mod storage;
 mod switches;
 mod text;
+pub(crate) mod unknown_settings;
 mod virtual_address;
+pub(crate) mod volume_claims;
 mod workloads;
 
 use std::collections::BTreeMap;
 
+use self::accepted_risks::AcceptedRisk;
+use self::cluster_nodes::ObservedCluster;
+use self::declared_stores::DeclaredStore;
+use self::volume_claims::VolumeClaim;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -181,6 +198,41 @@ pub struct Blueprint {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"staging": {"objectives": {"availability": "99.5%"}}}]))]
     pub environments: BTreeMap<Name, Patch>,
+    /// Details of the volumes that pods mount, for `hagen assess`, by PVC name. A volume claim template or an inline
+    /// volume is called `VOLUME-SERVICE`. hagen creates neither the PVCs nor their backups.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"uploads": {"scope": "region"}}]))]
+    pub(crate) claims: BTreeMap<ObjectName, VolumeClaim>,
+    /// The primary region's cluster, as `hagen import` found it. Only `hagen assess` uses it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) cluster: Option<ObservedCluster>,
+    /// The datastores that hagen assesses but does not render, by name. A service lists them in `needs` as
+    /// `stores.NAME`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"orders": {"engine": "mysql", "members": 1, "volume": "zone"}}]))]
+    pub(crate) stores: BTreeMap<Name, DeclaredStore>,
+}
+
+impl Blueprint {
+    /// The running, the lost and the reserve regions.
+    pub(crate) fn written_regions(&self) -> impl Iterator<Item = (&String, &Region)> {
+        self.regions
+            .iter()
+            .chain(&self.lost_regions)
+            .chain(&self.reserve_regions)
+    }
+
+    /// A running, lost or reserve region.
+    pub(crate) fn written_region(&self, name: &str) -> Option<&Region> {
+        let all = [&self.regions, &self.lost_regions, &self.reserve_regions];
+        all.into_iter().find_map(|regions| regions.get(name))
+    }
+
+    /// The further host names of a service's route.
+    pub(crate) fn route_aliases(&self, service: &str) -> &[DomainName] {
+        let route = self.services.get(service).and_then(|service| service.route.as_ref());
+        route.map_or(&[], |route| &route.aliases)
+    }
 }
 
 /// The version of the blueprint language.
@@ -258,6 +310,10 @@ pub struct Policy {
     /// A comment on its own line covers the next line that is not a comment.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waive: Vec<Waiver>,
+    /// Missed objectives that do not fail `hagen assess`, each for one scenario and item.
+    /// The report shows them as ACCEPTED. They do not affect `hagen check`, which uses only `waive`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) accept: Vec<AcceptedRisk>,
 }
 
 /// The level of a rule.

@@ -85,6 +85,10 @@ pub struct Alertmanager {
     #[serde(default = "default_alertmanager")]
     #[schemars(regex(pattern = r"^0\.(2[5-9]|[3-9][0-9])$"))]
     pub version: String,
+    /// Whether Alertmanager is configured outside hagen. hagen then renders no routing, and `hagen assess` assumes that
+    /// a critical alert pages the on-call engineer. Default: false.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) existing: Option<bool>,
 }
 
 fn default_alertmanager() -> String {
@@ -95,6 +99,7 @@ impl Default for Alertmanager {
     fn default() -> Self {
         Self {
             version: default_alertmanager(),
+            existing: None,
         }
     }
 }
@@ -219,4 +224,8 @@ pub struct Exporters {
     #[schemars(inner(regex(pattern = super::text::HOST_PORT)))]
     #[schemars(extend("examples" = [["alertmanager.monitoring:9093"]]))]
     pub alertmanagers: Vec<String>,
+    /// Whether `postgres`, `pgbouncer` and `redis` default to the images that their projects publish. The exporters are
+    /// sidecars, so turning this on restarts running datastores. Default: false.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) defaults: Option<bool>,
 }

@@ -149,6 +149,11 @@ pub struct External {
     #[schemars(extend("examples" = ["support@example.com"]))]
     #[serde(deserialize_with = "super::prose::joined")]
     pub support: Option<String>,
+    /// The region that the service depends on, or `global` if it survives the loss of any of your regions.
+    /// Default: the region that its host name contains. Otherwise `hagen assess` assumes that it survives.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = r"^[a-z0-9-]+$"), extend("examples" = ["global"]))]
+    pub(crate) region: Option<String>,
 }
 
 const fn yes() -> bool {

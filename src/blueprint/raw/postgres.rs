@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::cluster_spec::CnpgBlock;
+use super::migration::MigrationSource;
 use super::{
     AbsolutePath, CrossRegion, Host, Image, Name, ObjectName, ParameterName, Pool, PostgresBackup, Requests, Router,
     SecretRef, SqlName, Verbatim,
@@ -23,9 +25,10 @@ pub struct Postgres {
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
     /// The major version of PostgreSQL.
-    #[serde(default = "default_version")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 13, max = 19))]
-    pub version: u32,
+    #[schemars(extend("default" = DEFAULT_VERSION))]
+    pub version: Option<u32>,
     /// The system that manages the cluster. hagen renders `patroni`, and `cloudnative-pg` if `storage` is set.
     /// For other managers, hagen renders connection settings for services, and alerts if there is an exporter.
     #[serde(default)]
@@ -59,8 +62,9 @@ pub struct Postgres {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
     /// The replication mode, which determines when a commit is acknowledged.
-    #[serde(default)]
-    pub replication: Replication,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = Replication::default()))]
+    pub replication: Option<Replication>,
     /// The number of standbys that confirm a commit in the synchronous modes.
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = 14))]
@@ -133,11 +137,22 @@ pub struct Postgres {
     /// TLS for clients, instances and the REST API. Without it, traffic is not encrypted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<StoreTls>,
+    /// Whether the pool polls the other regions, and refuses clients once another region is promoted. This works
+    /// without hagen running. It needs Kubernetes and a pool, and has no effect without `crossRegion`. Default: false.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) fence: Option<bool>,
+    /// Native fields of a cluster under CloudNativePG, which are merged into the objects that hagen renders.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [{"spec": {"affinity": {"nodeSelector": {"pool": "data"}}}}]))]
+    pub(crate) kubernetes: Option<CnpgBlock>,
+    /// The PostgreSQL server that has the data today. While this is set, the services connect to that server.
+    /// `hagen recover plan --migrate` copies the data into this cluster, and then removes the field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [{"host": "old-db", "password": {"secret": "old-db", "key": "password"}}]))]
+    pub(crate) migrate_from: Option<MigrationSource>,
 }
 
-const fn default_version() -> u32 {
-    16
-}
+const DEFAULT_VERSION: u32 = 16;
 const fn one() -> u32 {
     1
 }
@@ -146,6 +161,16 @@ fn default_account() -> String {
 }
 
 impl Postgres {
+    /// The major version, as written or by default.
+    pub fn version(&self) -> u32 {
+        self.version.unwrap_or(DEFAULT_VERSION)
+    }
+
+    /// The replication mode, as written or by default.
+    pub fn replication(&self) -> Replication {
+        self.replication.unwrap_or_default()
+    }
+
     /// The number of members per region on Kubernetes.
     pub fn member_count(&self) -> u32 {
         self.members.unwrap_or(3)

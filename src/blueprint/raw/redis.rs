@@ -1,11 +1,12 @@
 //! Redis clusters.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
+use super::redis_layout::ShardEntries;
 use super::{AbsolutePath, Cron, Host, Image, Name, Reference, Requests, SecretRef, Storage, StorePlatform, StoreTls};
 use crate::blueprint::units::{Bytes, Duration};
 
@@ -37,8 +38,9 @@ pub struct Redis {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cross_region: Option<super::RedisCrossRegion>,
     /// A cluster of shards, one primary under Sentinel, one standalone server, or one instance at a provider.
-    #[serde(default)]
-    pub topology: Topology,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = Topology::default()))]
+    pub topology: Option<Topology>,
     /// The number of primaries that share the slots.
     /// With `topology: cluster`, the minimum and the default are 3, so that a majority survives the loss of one (F-RD-07).
     /// Sentinel has one primary. For a managed service, use `1` for a non-clustered instance and more for a cluster.
@@ -47,23 +49,28 @@ pub struct Redis {
     #[schemars(extend("examples" = [3]))]
     pub shards: Option<u32>,
     /// The number of replicas of each primary. Under Sentinel on Kubernetes, the default is 2.
-    #[serde(default = "one")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 5))]
-    pub replicas_per_shard: u32,
+    #[schemars(extend("default" = 1))]
+    pub replicas_per_shard: Option<u32>,
     /// The time for which a node may be unresponsive before it is marked as failed (F-RD-01).
     /// Under Sentinel this sets `down-after-milliseconds` (F-RD-18).
-    #[serde(default = "default_node_timeout")]
-    pub node_timeout: Duration,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = DEFAULT_NODE_TIMEOUT))]
+    pub node_timeout: Option<Duration>,
     /// Whether the whole cluster stops when one shard is lost (F-RD-11).
-    #[serde(default)]
-    pub require_full_coverage: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = false))]
+    pub require_full_coverage: Option<bool>,
     /// The number of replicas that must be connected for a write to succeed.
     /// With one replica per shard, this blocks writes on a promoted primary (measured).
-    #[serde(default)]
-    pub min_replicas_to_write: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = 0))]
+    pub min_replicas_to_write: Option<u32>,
     /// Settings for persistence to disk.
-    #[serde(default)]
-    pub persistence: Persistence,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = Persistence::default()))]
+    pub persistence: Option<Persistence>,
     /// The image of the nodes on Kubernetes, with Redis or Valkey. Default: the official image of Redis 7.4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
@@ -82,8 +89,9 @@ pub struct Redis {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eviction: Option<Eviction>,
     /// The kind of data that Redis stores, which determines the cost of a lost key.
-    #[serde(rename = "use", default)]
-    pub usage: Usage,
+    #[serde(rename = "use", default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("default" = Usage::default()))]
+    pub usage: Option<Usage>,
     /// Backup settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<RedisBackup>,
@@ -119,16 +127,71 @@ pub struct Redis {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "redis-cache-tls"}]))]
     pub tls: Option<StoreTls>,
+    /// The nodes that keep their shard and zone, by region. Each shard is a list that starts with its primary. A node
+    /// is `NUMBER@ZONE` on Kubernetes, or the name of a host. `hagen render` and `hagen diff` print this field when an
+    /// edit would move a node. Default: derived from `shards`, `replicasPerShard` and the order of the zones.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"us-east-1": [["0@us-east-1a", "3@us-east-1b"]]}]))]
+    pub(crate) layout: BTreeMap<String, Vec<ShardEntries>>,
+    /// HAProxy, which gives clients without Sentinel support one address that leads to the primary. It requires
+    /// `topology: sentinel` on Kubernetes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [{"enabled": false}]))]
+    pub(crate) router: Option<RedisRouter>,
 }
 
-const fn one() -> u32 {
-    1
-}
 impl Redis {
+    /// The topology, as written or by default.
+    pub fn topology(&self) -> Topology {
+        self.topology.unwrap_or_default()
+    }
+
+    /// The field `use`, as written or by default.
+    pub fn usage(&self) -> Usage {
+        self.usage.unwrap_or_default()
+    }
+
+    /// The number of replicas of each primary, as written or by default.
+    pub fn replicas_per_shard(&self) -> u32 {
+        self.replicas_per_shard.unwrap_or(match self.topology() {
+            Topology::Standalone => 0,
+            // Each pod has one sentinel, and a failover needs three sentinels.
+            Topology::Sentinel if self.platform == StorePlatform::Kubernetes => 2,
+            Topology::Cluster | Topology::Sentinel | Topology::Instance => 1,
+        })
+    }
+
+    /// The node timeout, as written or by default.
+    pub fn node_timeout(&self) -> Duration {
+        self.node_timeout.unwrap_or(DEFAULT_NODE_TIMEOUT)
+    }
+
+    /// Whether the whole cluster stops when one shard is lost.
+    pub fn require_full_coverage(&self) -> bool {
+        self.require_full_coverage == Some(true)
+    }
+
+    /// The number of replicas that a write needs.
+    pub fn min_replicas_to_write(&self) -> u32 {
+        self.min_replicas_to_write.unwrap_or(0)
+    }
+
+    /// The persistence, as written or by default. A standalone server whose keys may be lost has none, unless another
+    /// field asks for a disk.
+    pub fn persistence(&self) -> &Persistence {
+        let may_lose_keys = matches!(self.usage(), Usage::Cache | Usage::Pubsub);
+        let asks_for_disk = self.backup.is_some() || self.storage.is_some();
+        match &self.persistence {
+            Some(written) => written,
+            None if self.topology() == Topology::Standalone && may_lose_keys && !asks_for_disk => &NO_PERSISTENCE,
+            None => &DEFAULT_PERSISTENCE,
+        }
+    }
+
     /// The number of primaries: as written, three in a cluster (F-RD-07), otherwise one.
     pub fn shards(&self) -> u32 {
         self.shards
-            .unwrap_or(if self.topology == Topology::Cluster { 3 } else { 1 })
+            .unwrap_or(if self.topology() == Topology::Cluster { 3 } else { 1 })
     }
 
     /// Whether it has copies in other regions, or had some before their regions were lost.
@@ -147,26 +210,34 @@ impl Redis {
         }
     }
 
-    /// Whether it is one server that hagen renders. The resolver allows that only as `topology: standalone`.
+    /// Whether it is one server that hagen renders.
     pub(crate) fn is_standalone(&self) -> bool {
-        self.topology == Topology::Instance && self.platform == StorePlatform::Kubernetes
+        self.topology() == Topology::Standalone && self.platform == StorePlatform::Kubernetes
     }
 
     /// Whether its pods have volumes. Only a standalone server without persistence has nothing to keep.
     pub(crate) fn has_volume(&self) -> bool {
-        let persistence = &self.persistence;
+        let persistence = self.persistence();
         !self.is_standalone() || persistence.append_fsync != AppendFsync::Never || !persistence.snapshots.is_empty()
     }
 
     /// Whether Sentinel decides which node is the primary.
     pub fn is_sentinel(&self) -> bool {
-        self.topology == Topology::Sentinel
+        self.topology() == Topology::Sentinel
+    }
+
+    /// The shards that `layout` lists for a region.
+    pub(crate) fn layout_in(&self, region: &str) -> &[ShardEntries] {
+        self.layout.get(region).map_or(&[], Vec::as_slice)
     }
 }
 
-fn default_node_timeout() -> Duration {
-    Duration::from_secs(5)
-}
+const DEFAULT_NODE_TIMEOUT: Duration = Duration::from_secs(5);
+static DEFAULT_PERSISTENCE: LazyLock<Persistence> = LazyLock::new(Persistence::default);
+static NO_PERSISTENCE: Persistence = Persistence {
+    append_fsync: AppendFsync::Never,
+    snapshots: Vec::new(),
+};
 fn default_account() -> String {
     "redis".to_owned()
 }
@@ -174,7 +245,6 @@ fn default_account() -> String {
 /// The topology of the Redis nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[schemars(transform = add_standalone)]
 pub enum Topology {
     /// Redis Cluster.
     #[default]
@@ -182,15 +252,9 @@ pub enum Topology {
     /// One primary with replicas, under Sentinel.
     Sentinel,
     /// One primary with replicas behind one address, at a provider.
-    #[serde(alias = "standalone")]
     Instance,
-}
-
-/// The schema does not list an alias by itself.
-fn add_standalone(schema: &mut schemars::Schema) {
-    if let Some(Value::Array(values)) = schema.get_mut("oneOf") {
-        values.push(json!({"const": "standalone", "description": "One server on Kubernetes, for any client."}));
-    }
+    /// One server on Kubernetes, for any client.
+    Standalone,
 }
 
 /// The sentinels agree that the primary has failed, and promote a replica.
@@ -366,9 +430,10 @@ pub struct RedisPorts {
     #[schemars(range(min = 1))]
     pub exporter: u16,
     /// The Sentinel port, with `topology: sentinel`.
-    #[serde(default = "default_sentinel")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
-    pub sentinel: u16,
+    #[schemars(extend("default" = DEFAULT_SENTINEL_PORT))]
+    pub sentinel: Option<u16>,
 }
 
 const fn default_port() -> u16 {
@@ -377,8 +442,19 @@ const fn default_port() -> u16 {
 const fn default_exporter() -> u16 {
     9121
 }
-const fn default_sentinel() -> u16 {
-    26379
+const DEFAULT_SENTINEL_PORT: u16 = 26379;
+
+impl RedisPorts {
+    /// The Sentinel port, as written or by default.
+    pub fn sentinel(self) -> u16 {
+        self.sentinel.unwrap_or(DEFAULT_SENTINEL_PORT)
+    }
+
+    /// Whether every port has its default, be it written or not.
+    pub(crate) fn has_default_values(self) -> bool {
+        let others = Self { sentinel: None, ..self };
+        others == Self::default() && self.sentinel() == DEFAULT_SENTINEL_PORT
+    }
 }
 
 impl Default for RedisPorts {
@@ -387,7 +463,7 @@ impl Default for RedisPorts {
             redis: default_port(),
             bus: None,
             exporter: default_exporter(),
-            sentinel: default_sentinel(),
+            sentinel: None,
         }
     }
 }
@@ -458,6 +534,11 @@ pub struct RedisAuth {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "redis-cache", "key": "users.acl"}]))]
     pub users: Option<SecretRef>,
+    /// Further commands that the services may run, such as `keys`, `flushdb` or `config|get`. By default, they lack
+    /// the ACL categories `@admin` and `@dangerous`, except for `INFO` and `CLIENT LIST`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["keys"]]))]
+    pub(crate) allow_commands: Vec<String>,
 }
 
 const fn yes() -> bool {
@@ -474,6 +555,19 @@ impl Default for RedisAuth {
             monitoring: None,
             sentinel: None,
             users: None,
+            allow_commands: Vec::new(),
         }
     }
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub(crate) struct RedisRouter {
+    /// Whether the router runs. Default: only if a service asks for one address, with `{host}`, `{port}` or `{url}` in
+    /// a variable, or with `env` in its entry of `needs`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) enabled: Option<bool>,
+    /// The image of HAProxy 2.6 or later. Default: the official image, pinned by its digest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) image: Option<super::Image>,
 }

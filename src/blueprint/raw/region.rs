@@ -5,6 +5,10 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::RegistryPrefix;
+use super::Verbatim;
+use super::block::RegionalBlock;
+use super::secret_entries::SecretEntry;
 use super::{DomainName, LabelKey, LabelValue, Name, ObjectName};
 use crate::blueprint::units::{Bytes, Cpu, Duration, Percent};
 
@@ -63,6 +67,32 @@ pub struct Region {
     /// `hagen check` compares them with the pods' total requests (R-K8-14), and `platform.modules` can pass them on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nodes: Option<Nodes>,
+    /// The registries that this region pulls from. If an image starts with a key, the value replaces that prefix; the
+    /// longest key wins. Tags and digests do not change. You must replicate the images yourself.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"registry.example.com": "eu.registry.example.com"}]))]
+    pub(crate) registries: BTreeMap<RegistryPrefix, RegistryPrefix>,
+    /// Whether the nodes have the label `topology.kubernetes.io/zone`. With `false`, the region has one zone: no pod
+    /// asks for a zone, and `zones` defaults to the region's name. Default: true, or false for a `singleSite` without
+    /// `zones`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) zone_labels: Option<bool>,
+    /// Whether the region is one site by design, such as one server room. The general RTO and RPO then do not cover
+    /// the loss of its zone; an objective under `scenarios.zone-loss` still applies. List at most one zone.
+    /// Default: false.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) single_site: Option<bool>,
+    /// The regions that take over if this one is lost, in order. DNS, `hagen assess`, the runbooks and `hagen recover`
+    /// use this order. Regions that you do not list follow as a last resort, and a region that cannot serve is passed
+    /// over. Default: the primary region, then the others by name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100), extend("examples" = [["eu-west-1"]]))]
+    pub(crate) failover_to: Vec<String>,
+    /// The restriction of the load balancers through which other regions reach PostgreSQL on Kubernetes. Without it,
+    /// they are internal only if `provider` is `aws`, `gcp` or `azure`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [{"sourceRanges": ["10.0.0.0/8"]}]))]
+    pub(crate) database_load_balancer: Option<DatabaseBalancer>,
 }
 
 /// The nodes of a region, spread evenly over its zones.
@@ -275,6 +305,13 @@ pub struct Platform {
     /// The Vercel project.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vercel: Option<super::Vercel>,
+    /// The Pod Security level that the namespace enforces. Default: `restricted`. A shared namespace gets no label,
+    /// and hagen checks its own pods there against a level only if you set this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) pod_security: Option<PodSecurityLevel>,
+    /// The defaults of every service's `kubernetes` block. Adopted workloads and datastores do not get them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) workloads: Option<RegionalBlock>,
 }
 
 /// The Kubernetes version, the same in all regions.
@@ -336,6 +373,11 @@ pub struct Secrets {
     /// The interval at which External Secrets reads the secret store again.
     #[serde(default = "default_refresh")]
     pub refresh: Duration,
+    /// The location of each Secret in the secret store, by the Secret's name: a path, which fetches the whole entry, or
+    /// fields of its ExternalSecret. Default: the entry that has the Secret's name, with a property for each key.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"web": {"dataFrom": [{"extract": {"key": "prod/shop/web"}}]}}]))]
+    pub(crate) entries: BTreeMap<ObjectName, SecretEntry>,
 }
 
 fn default_refresh() -> Duration {
@@ -349,6 +391,7 @@ impl Default for Secrets {
             store: None,
             store_kind: SecretStoreKind::default(),
             refresh: default_refresh(),
+            entries: BTreeMap::new(),
         }
     }
 }
@@ -409,4 +452,40 @@ pub struct CloudnativePg {
     /// The namespace of the operator and its Barman Cloud plugin. Default: `cnpg-system`. The NetworkPolicies admit it.
     #[schemars(extend("examples" = ["cnpg-system"]))]
     pub namespace: Name,
+}
+
+/// A level of the Pod Security Standards.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum PodSecurityLevel {
+    /// Pods must not run as root, and must drop their capabilities.
+    Restricted,
+    /// Pods may run as root, but get no access to their node.
+    Baseline,
+    /// Everything is allowed.
+    Privileged,
+}
+
+/// The pattern that an entry of `sourceRanges` must match. `resolve` parses the address.
+const RANGE_FORM: &str = "^[0-9A-Fa-f.:]+/[0-9]{1,3}$";
+
+/// The settings of the LoadBalancer Services for `crossRegion.endpoints` and `crossRegion.poolEndpoints`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[schemars(deny_unknown_fields)]
+pub(crate) struct DatabaseBalancer {
+    /// The networks that may connect, as `loadBalancerSourceRanges`. List the networks of the nodes and pods of every
+    /// region. A range that covers much of the internet, such as `0.0.0.0/0`, is no restriction.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(inner(regex(pattern = RANGE_FORM)), extend("examples" = [["10.0.0.0/8"]]))]
+    pub(crate) source_ranges: Vec<String>,
+    /// More annotations for the Services, such as the provider's annotation for an internal load balancer. They
+    /// replace the annotations that follow from `provider`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"metallb.io/address-pool": "internal"}]))]
+    pub(crate) annotations: BTreeMap<LabelKey, Verbatim>,
+    /// Whether you have made sure that the internet cannot reach these load balancers, for example with a private
+    /// address pool or a firewall. hagen cannot verify this statement. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) private: bool,
 }

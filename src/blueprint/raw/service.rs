@@ -1,10 +1,14 @@
 //! Services: what runs, how many of it, what it needs, how it is reached.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::block::SecurityProfile;
+use super::block::ServiceBlock;
+use super::unknown_settings::UnknownSettings;
 use super::{
     AbsolutePath, Adopted, DomainName, EnvName, Image, Job, JobSchedule, LabelKey, LabelValue, Latency, Name, Need,
     Protocol, Reference, Resources, SecretRef, UrlPath, Variable, Verbatim, Volume,
@@ -171,6 +175,19 @@ pub struct Service {
     /// nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adopted: Option<Adopted>,
+    /// Native Kubernetes fields, which are merged into the objects that hagen renders. `hagen validate` rejects fields
+    /// that hagen derives from another setting, or that would break a guarantee.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) kubernetes: Option<ServiceBlock>,
+    /// Whether clients prefer this service's pods in their own zone, which saves traffic between zones. Default: only
+    /// if the service has no public route, and its clients cannot send a pod more than 120% of the average load.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) same_zone_routing: Option<bool>,
+    /// The settings that `hagen import --build` could not read, because they come from an unknown variable. While any
+    /// is listed, `hagen assess` reports UNKNOWN for every scenario that replicas could decide.
+    #[serde(default, skip_serializing_if = "UnknownSettings::is_empty")]
+    #[schemars(extend("examples" = [["replicas"]]))]
+    pub(crate) unknown: UnknownSettings,
 }
 
 impl Service {
@@ -343,14 +360,19 @@ pub struct Probe {
     pub initial_delay: Option<Duration>,
     /// The dependencies that the probe checks, by reference: `[postgres.main]`.
     /// The probe fails in all pods while one of them is down, whatever `fallback` or `critical` say (R-K8-19).
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub asks: Vec<Reference>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub asks: Option<Vec<Reference>>,
 }
 
 impl Probe {
     /// Whether the process must answer it. The kernel accepts a TCP connection for a process that hangs.
     pub(crate) fn requires_response(&self) -> bool {
         self.http.is_some() || self.grpc || !self.command.is_empty()
+    }
+
+    /// The dependencies that it is known to check.
+    pub(crate) fn asks(&self) -> &[Reference] {
+        self.asks.as_deref().unwrap_or_default()
     }
 }
 
@@ -483,6 +505,10 @@ pub struct Route {
     #[schemars(range(min = 1))]
     #[schemars(extend("examples" = [20]))]
     pub connections: Option<u32>,
+    /// More host names for the route and its certificate. You make each a CNAME of `host`, so it follows a failover.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["www.example.com"]]))]
+    pub(crate) aliases: Vec<DomainName>,
 }
 
 fn root() -> UrlPath {
@@ -494,33 +520,51 @@ fn sixty_seconds() -> Duration {
 }
 
 /// The security settings of the container. The defaults meet the Pod Security level `restricted`.
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Security {
     /// The user id that the container runs as.
-    #[serde(default = "default_user")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
-    pub run_as_user: u32,
+    #[schemars(extend("default" = DEFAULT_USER))]
+    pub run_as_user: Option<u32>,
     /// The writable directories. Each becomes an `emptyDir`; the rest of the file system is read-only.
-    #[serde(default = "default_writable")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [["/tmp"]]))]
-    pub writable: Vec<AbsolutePath>,
+    #[schemars(extend("default" = *DEFAULT_WRITABLE))]
+    pub writable: Option<Vec<AbsolutePath>>,
+    /// The source of the container's user, capabilities and file system. Default: `hardened`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) profile: Option<SecurityProfile>,
 }
 
-const fn default_user() -> u32 {
-    10_001
-}
+const DEFAULT_USER: u32 = 10_001;
 
-fn default_writable() -> Vec<AbsolutePath> {
-    vec![AbsolutePath::new("/tmp")]
-}
+static DEFAULT_WRITABLE: LazyLock<[AbsolutePath; 1]> = LazyLock::new(|| [AbsolutePath::new("/tmp")]);
 
-impl Default for Security {
-    fn default() -> Self {
-        Self {
-            run_as_user: default_user(),
-            writable: default_writable(),
+impl Security {
+    pub(crate) fn follows_image(&self) -> bool {
+        self.profile == Some(SecurityProfile::Image)
+    }
+
+    /// The user id, as written or by default. `None` leaves it to the image.
+    pub(crate) fn run_as_user(&self) -> Option<u32> {
+        self.run_as_user.or((!self.follows_image()).then_some(DEFAULT_USER))
+    }
+
+    /// The writable directories, as written or by default.
+    pub(crate) fn writable(&self) -> &[AbsolutePath] {
+        match &self.writable {
+            Some(written) => written,
+            // An `emptyDir` would hide the image's own `/tmp`.
+            None if self.follows_image() => &[],
+            None => &*DEFAULT_WRITABLE,
         }
+    }
+
+    /// Whether the container gets the default user and directories, be they written or not.
+    pub(crate) fn has_default_values(&self) -> bool {
+        self.run_as_user() == Some(DEFAULT_USER) && self.writable() == *DEFAULT_WRITABLE
     }
 }
 
@@ -556,6 +600,9 @@ pub struct Metrics {
     #[schemars(regex(pattern = r"^[a-zA-Z_:][a-zA-Z0-9_:]*$"))]
     #[schemars(extend("examples" = ["fallback_calls_total"]))]
     pub fallbacks: Option<String>,
+    /// Whether Prometheus scrapes the pods. Set it to `false` for a service that has no metrics. Default: true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) enabled: Option<bool>,
 }
 
 fn metrics_path() -> UrlPath {
@@ -575,6 +622,7 @@ impl Default for Metrics {
             code: code_label(),
             durations: None,
             fallbacks: None,
+            enabled: None,
         }
     }
 }

@@ -5,40 +5,23 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::Resolver;
-use crate::blueprint::block::layers::{BlockLayers, ResolvedBlock};
-use crate::blueprint::block::{KeptPart, RegionalBlock};
-use crate::blueprint::extensions::Extensions;
+use crate::blueprint::block_layers::{BlockLayers, ResolvedBlock};
+use crate::blueprint::raw::block::{KeptPart, RegionalBlock};
 use crate::blueprint::{Service, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
 use crate::path;
 
-/// An `emptyDir` would hide the image's own `/tmp`.
-pub(super) fn remove_default_mounts(spec: &mut raw::Blueprint, extensions: &Extensions) {
-    for (name, own) in extensions
-        .services
-        .iter()
-        .filter(|(_, own)| own.security.follows_image())
-    {
-        if let Some(service) = spec.services.get_mut(name) {
-            service.security.writable = own.security.writable.clone().unwrap_or_default();
-        }
-    }
-}
-
 /// `env.NAME: {from, text}` replaces the main container's entry of that name, because an overlay cannot remove one item
 /// of a list. The entry keeps its name and position, so that messages about later entries show the right line.
-pub(super) fn clear_replaced_variables(spec: &mut raw::Blueprint, extensions: &mut Extensions) {
-    for (name, service) in &mut spec.services {
+pub(super) fn clear_replaced_variables(spec: &mut raw::Blueprint) {
+    for service in spec.services.values_mut() {
         let composed = Vec::from_iter(
             service
                 .composed_variables()
                 .map(|(variable, _)| Value::from(variable.as_str())),
         );
-        let block = extensions
-            .services
-            .get_mut(name)
-            .and_then(|own| own.kubernetes.as_mut());
+        let block = service.kubernetes.as_mut();
         let adopted = service.adopted.as_mut().map(|adopted| &mut adopted.container);
         let container = adopted.or(block.map(|block| &mut block.fields.common.container));
         let Some(Value::Array(entries)) = container.and_then(|container| container.0.get_mut("env")) else {
@@ -54,19 +37,15 @@ pub(super) fn clear_replaced_variables(spec: &mut raw::Blueprint, extensions: &m
 
 impl Resolver<'_> {
     pub(super) fn resolve_blocks(&mut self, services: &mut [Service]) {
-        let extensions = self.extensions;
+        let spec = self.spec;
         let mut defaults = None;
-        if let Some(block) = &extensions.platform.workloads {
+        if let Some(block) = &spec.platform.workloads {
             let at = path!["platform", "workloads"];
             self.check_block_regions(&at, block);
             defaults = Some(BlockLayers::new(&at, block));
         }
         for service in services {
-            let own = extensions
-                .services
-                .get(service.name.as_str())
-                .cloned()
-                .unwrap_or_default();
+            let own = &service.spec;
             let is_written = own.kubernetes.is_some() || own.security.follows_image();
             let is_managed = service.on_kubernetes() && service.spec.adopted.is_none();
             if is_written && !is_managed {
@@ -79,9 +58,9 @@ impl Resolver<'_> {
                     },
                 );
             } else if is_managed && (is_written || defaults.is_some()) {
-                let written = own.kubernetes.unwrap_or_default();
+                let written = own.kubernetes.clone().unwrap_or_default();
                 self.check_block_regions(&path!["services", service.name, "kubernetes"], &written.fields);
-                let block = ResolvedBlock::new(&service.name, &service.spec, defaults.as_ref(), written, own.security);
+                let block = ResolvedBlock::new(&service.name, &service.spec, defaults.as_ref(), written);
                 service.block = Some(Arc::new(block));
                 self.check_kept_parts(service);
             }
@@ -90,17 +69,10 @@ impl Resolver<'_> {
 
     /// [`Service::keeps`] for a service that is not resolved yet.
     pub(super) fn service_keeps(&self, name: &str, part: KeptPart) -> bool {
-        let block = self
-            .extensions
-            .services
-            .get(name)
-            .and_then(|own| own.kubernetes.as_ref());
-        block.is_some_and(|block| block.keep.contains(&part))
-            || self
-                .spec
-                .services
-                .get(name)
-                .is_some_and(|service| service.adopted.is_some())
+        self.spec.services.get(name).is_some_and(|service| {
+            let block = service.kubernetes.as_ref();
+            service.adopted.is_some() || block.is_some_and(|block| block.keep.contains(&part))
+        })
     }
 
     fn report_unused_block(&mut self, service: &Service, field: &str) {
@@ -118,11 +90,7 @@ impl Resolver<'_> {
 
     fn check_block_regions(&mut self, at: &Path, block: &RegionalBlock) {
         let spec = self.spec;
-        let known = spec
-            .regions
-            .keys()
-            .chain(spec.lost_regions.keys())
-            .chain(spec.reserve_regions.keys());
+        let known = spec.written_regions().map(|(name, _)| name);
         let known: Vec<&str> = known.map(String::as_str).collect();
         for name in block.regions.keys().filter(|name| !known.contains(&name.as_str())) {
             let fix = match nearest(name, known.iter().copied()) {

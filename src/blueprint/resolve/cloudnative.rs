@@ -4,7 +4,7 @@
 
 use super::Resolver;
 use crate::blueprint::cloudnative::{self, PASSWORD, PORT};
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::{NeedTarget, Postgres, PostgresRuntime, Service, raw};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Path;
@@ -48,7 +48,6 @@ impl Resolver<'_> {
 
     fn check_cnpg_only_fields(&mut self, at: &Path, cluster: &Postgres) {
         let spec = &cluster.spec;
-        let archive = self.extensions.merged_cluster(cluster).archive;
         let backup = spec.backup.as_ref();
         let fields = [
             (
@@ -68,8 +67,12 @@ impl Resolver<'_> {
                 "restoreUntil",
                 backup.is_some_and(|settings| settings.restore_until.is_some()),
             ),
-            ("backup", "path", archive.path.is_some()),
-            ("backup", "serverNames", !archive.server_names.is_empty()),
+            ("backup", "path", backup.is_some_and(|backup| backup.path.is_some())),
+            (
+                "backup",
+                "serverNames",
+                backup.is_some_and(|backup| !backup.server_names.is_empty()),
+            ),
         ];
         for (section, field, _) in fields.into_iter().filter(|(.., is_written)| *is_written) {
             let title = format!("`{field}` needs `manager: cloudnative-pg` with `storage`");
@@ -274,11 +277,11 @@ impl Resolver<'_> {
     /// Leaves in the resolved cluster only what the operator does.
     fn apply_cnpg_defaults(&mut self, at: &Path, cluster: &mut Postgres) {
         let object = cluster.object();
-        let keeps_pods = self.extensions.merged_cluster(cluster).keeps(KeptGroup::Pods);
+        let keeps_pods = self.spec.merged_cluster(cluster).keeps(KeptGroup::Pods);
         let spec = &mut cluster.spec;
         if spec.image.is_none()
             && !keeps_pods
-            && let Some(image) = cloudnative::default_image(spec.version)
+            && let Some(image) = cloudnative::default_image(spec.version())
         {
             self.record_derived(
                 &at.key("image"),
@@ -290,13 +293,13 @@ impl Resolver<'_> {
         if spec.members.is_none() {
             self.record_derived(&at.key("members"), spec.member_count(), "one for each of three zones");
         }
-        if spec.member_count() == 1 && spec.replication.is_synchronous() {
+        if spec.member_count() == 1 && spec.replication().is_synchronous() {
             self.record_derived(
                 &at.key("replication"),
                 "asynchronous",
                 "a single instance has no standby",
             );
-            spec.replication = raw::Replication::Asynchronous;
+            spec.replication = Some(raw::Replication::Asynchronous);
         }
         self.record_derived(
             &at.key("pool").key("port"),

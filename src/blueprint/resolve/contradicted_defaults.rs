@@ -12,9 +12,7 @@ pub(super) fn find_contradicted_defaults(blueprint: &Blueprint) -> Vec<Diagnosti
         .regions
         .iter()
         .filter_map(|region| check_provider(blueprint, region));
-    let versions = blueprint
-        .postgres_in_pods()
-        .filter_map(|cluster| check_version(blueprint, cluster));
+    let versions = blueprint.postgres_in_pods().filter_map(check_version);
     let destinations = blueprint.spec.backup.iter();
     let ciphers = destinations.filter_map(|(name, destination)| check_encryption(name.as_str(), destination));
     let routes = blueprint
@@ -36,8 +34,8 @@ fn contradiction(at: Path, title: impl Into<String>) -> Diagnostic {
 fn check_provider(blueprint: &Blueprint, region: &Region) -> Option<Diagnostic> {
     let balancer = region.spec.load_balancer.as_ref()?;
     let is_on_aws = balancer.dns_name.as_str().ends_with(".amazonaws.com");
-    let renders_gateway = blueprint.spec.edge.ingress == raw::Ingress::GatewayApi
-        && blueprint.owns_istio_gateway()
+    let renders_gateway = blueprint.spec.edge.ingress() == raw::Ingress::GatewayApi
+        && blueprint.spec.edge.owns_istio_gateway()
         && blueprint
             .services
             .iter()
@@ -67,13 +65,11 @@ fn check_grpc_route(blueprint: &Blueprint, service: &Service) -> Option<Diagnost
     if service.spec.protocol != raw::Protocol::Grpc || !service.is_public() || !service.on_kubernetes() {
         return None;
     }
-    let (key, value) = match blueprint.spec.edge.ingress {
+    let (key, value) = match blueprint.spec.edge.ingress() {
         // With `GRPC`, the ALB would refuse the HTTP status codes of hagen's health check.
         raw::Ingress::Alb => ("alb.ingress.kubernetes.io/backend-protocol-version", "HTTP2"),
-        raw::Ingress::Nginx if !blueprint.extensions.edge.is_plain => {
-            ("nginx.ingress.kubernetes.io/backend-protocol", "GRPC")
-        }
-        raw::Ingress::Nginx | raw::Ingress::GatewayApi | raw::Ingress::GoogleGlobal | raw::Ingress::None => {
+        raw::Ingress::Nginx => ("nginx.ingress.kubernetes.io/backend-protocol", "GRPC"),
+        raw::Ingress::Plain | raw::Ingress::GatewayApi | raw::Ingress::GoogleGlobal | raw::Ingress::None => {
             return None;
         }
     };
@@ -98,9 +94,9 @@ fn check_grpc_route(blueprint: &Blueprint, service: &Service) -> Option<Diagnost
 }
 
 /// The tag of a self-built image can mean anything, so even a contradicted written `version` is only a warning.
-fn check_version(blueprint: &Blueprint, cluster: &Postgres) -> Option<Diagnostic> {
+fn check_version(cluster: &Postgres) -> Option<Diagnostic> {
     let image = ImageName::parse(cluster.spec.image.as_ref()?.as_str());
-    let version = cluster.spec.version;
+    let version = cluster.spec.version();
     let major = image.postgres_major().filter(|major| *major != version)?;
 
     let at = path!["postgres", cluster.name, "image"];
@@ -108,8 +104,7 @@ fn check_version(blueprint: &Blueprint, cluster: &Postgres) -> Option<Diagnostic
         "the tag `{}` suggests PostgreSQL {major}, but `version` is {version}",
         image.tag
     );
-    let written = blueprint.extensions.postgres.get(cluster.name.as_str());
-    let problem = if written.is_some_and(|own| own.version.is_some()) {
+    let problem = if cluster.spec.version.is_some() {
         Diagnostic::warning("BP720", Place::Value(at), title).rests_on(path!["postgres", cluster.name, "version"])
     } else {
         contradiction(at, format!("{title} by default"))

@@ -311,7 +311,7 @@ impl Resolver<'_> {
         } else {
             cluster.member_count() as usize
         };
-        if cluster.replication.is_synchronous() && members > 1 && cluster.synchronous_nodes as usize >= members {
+        if cluster.replication().is_synchronous() && members > 1 && cluster.synchronous_nodes as usize >= members {
             let (place, what) = if on_hosts {
                 (at.key("hosts"), "hosts")
             } else {
@@ -435,7 +435,12 @@ impl Resolver<'_> {
             }));
             routers.extend(cluster.router.hosts.iter().map(|(host, facts)| {
                 let mut ports = vec![cluster.router.port, cluster.router.replica_port];
-                ports.extend(cluster.replication.is_synchronous().then_some(cluster.router.sync_port));
+                ports.extend(
+                    cluster
+                        .replication()
+                        .is_synchronous()
+                        .then_some(cluster.router.sync_port),
+                );
                 (at.key("router").key("hosts").key(host), facts.address.as_str(), ports)
             }));
         }
@@ -464,7 +469,7 @@ impl Resolver<'_> {
                 (
                     path!["redis", name, "sentinel", "hosts", host],
                     facts.address.as_str(),
-                    vec![ports.sentinel],
+                    vec![ports.sentinel()],
                 )
             }));
         }

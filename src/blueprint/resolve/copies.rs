@@ -1,8 +1,8 @@
 //! Checks the fields that keep backups out of reach: `instance.backupsTo` and `lock`.
 
 use super::Resolver;
-use crate::blueprint::account::LockMode;
 use crate::blueprint::raw::DestinationKind;
+use crate::blueprint::raw::LockMode;
 use crate::blueprint::vendor::{ManagedStore, Vendor};
 use crate::blueprint::{Region, storage};
 use crate::diagnostics::{Diagnostic, Place, nearest};
@@ -66,10 +66,9 @@ impl Resolver<'_> {
         let spec = self.spec;
         for (name, destination) in &spec.backup {
             let at = path!["backup", name];
-            let written = self.extensions.destination(name.as_str());
-            let Some(mode) = written.lock else { continue };
+            let Some(mode) = destination.lock else { continue };
             let is_at_aws = destination.kind == DestinationKind::S3 && destination.endpoint.is_none();
-            let is_created = is_at_aws && spec.platform.aws.is_some() && !written.is_in_other_account();
+            let is_created = is_at_aws && spec.platform.aws.is_some() && !destination.is_in_other_account();
             if destination.immutable.is_none() {
                 self.report_missing(
                     &at,

@@ -3,10 +3,9 @@
 use serde_json::{Value, json};
 
 use super::Resolver;
-use crate::blueprint::block::layers::merge_value;
-use crate::blueprint::database_balancer::{
-    BalancerExposure, DatabaseBalancer, MAY_BE_PUBLIC, PRIVATE_MARK, internal_annotation,
-};
+use crate::blueprint::block_layers::merge_value;
+use crate::blueprint::database_balancer::{BalancerExposure, MAY_BE_PUBLIC, PRIVATE_MARK, internal_annotation};
+use crate::blueprint::raw::DatabaseBalancer;
 use crate::blueprint::{Blueprint, Postgres, Region, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
@@ -24,7 +23,7 @@ fn settings_path(region: &str) -> Path {
 
 impl Resolver<'_> {
     pub(super) fn check_database_balancers(&mut self) {
-        for (region, own) in &self.extensions.regions {
+        for (region, own) in self.spec.written_regions() {
             let Some(settings) = &own.database_load_balancer else {
                 continue;
             };

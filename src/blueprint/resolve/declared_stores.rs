@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Resolver;
 use crate::blueprint::ItemRef;
-use crate::blueprint::declared_stores::{DeclaredStore, ReplicationMode};
+use crate::blueprint::raw::declared_stores::{DeclaredStore, ReplicationMode};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
 use crate::path;
@@ -13,8 +13,8 @@ impl Resolver<'_> {
     /// Returns the name of the store that each service runs.
     pub(super) fn resolve_declared_stores(&mut self) -> BTreeMap<String, String> {
         let mut store_by_service = BTreeMap::new();
-        let extensions = self.extensions;
-        for (name, store) in &extensions.stores {
+        let spec = self.spec;
+        for (name, store) in &spec.stores {
             let at = path!["stores", name];
             self.check_tier_exists(&at, store.tier.as_ref());
             self.check_store_places(&at, store);

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::blueprint::extensions::Extensions;
 use crate::blueprint::published_images::PublishedImage;
 use crate::blueprint::{Derived, raw};
 use crate::document::Path;
@@ -25,7 +24,7 @@ impl FilledImages {
     }
 }
 
-pub(super) fn fill_images(spec: &mut raw::Blueprint, extensions: &Extensions) -> BTreeMap<String, Derived> {
+pub(super) fn fill_images(spec: &mut raw::Blueprint) -> BTreeMap<String, Derived> {
     let mut filled = FilledImages::default();
     for (name, cluster) in &mut spec.postgres {
         // Without etcd the router is optional, and its image is what turns it on.
@@ -41,7 +40,10 @@ pub(super) fn fill_images(spec: &mut raw::Blueprint, extensions: &Extensions) ->
     }
 
     // An exporter is a sidecar. If it came unasked, an upgrade of hagen would restart the datastores.
-    if extensions.monitoring.exporters.defaults == Some(true) && spec.prometheus().is_some() {
+    if spec
+        .prometheus()
+        .is_some_and(|monitoring| monitoring.exporters.defaults == Some(true))
+    {
         fill_exporters(spec, &mut filled);
     }
     filled.0

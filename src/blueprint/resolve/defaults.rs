@@ -1,7 +1,7 @@
 //! Records the defaults that depend on other fields, each with its reason, for `--resolved`.
 
 use super::Resolver;
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::service::{LIVENESS, PROBE_TIMEOUT, ProbeDefault, READINESS, STARTUP};
 use crate::blueprint::units::{Cpu, Duration};
 use crate::blueprint::{Redis, raw};

@@ -79,7 +79,7 @@ impl Resolver<'_> {
                 .fix("use `60s`, or leave it out"),
             );
         }
-        let all = dns::records_in_order(self.spec, self.extensions, &regions);
+        let all = dns::records(self.spec, &regions);
         let Some(built) = all.iter().find(|built| built.label == label) else {
             return;
         };
@@ -123,7 +123,7 @@ impl Resolver<'_> {
                 .fix("use `10s` or `30s`"),
             );
         }
-        let mut paths = vec![(at.key("health").key("path"), health.path.as_str())];
+        let mut paths = vec![(at.key("health").key("path"), health.path())];
         // Any region may become primary.
         let longest = self
             .spec
@@ -417,7 +417,7 @@ impl Resolver<'_> {
     /// Checks Route 53's limits: records per name, health checks, and duplicate or long names.
     fn check_dns_limits(&mut self) {
         let regions = self.regions.clone();
-        let records = dns::records_in_order(self.spec, self.extensions, &regions);
+        let records = dns::records(self.spec, &regions);
         let mut checks = 0;
         let mut names: BTreeMap<String, Path> = BTreeMap::new();
         for record in &records {

@@ -10,7 +10,8 @@ use crate::path;
 impl Resolver<'_> {
     pub(super) fn check_edge(&mut self, services: &[Service]) {
         let kubernetes: Vec<&Service> = services.iter().filter(|service| service.on_kubernetes()).collect();
-        if self.spec.edge.ingress == raw::Ingress::GatewayApi && kubernetes.iter().any(|service| service.is_public()) {
+        if self.spec.edge.ingress() == raw::Ingress::GatewayApi && kubernetes.iter().any(|service| service.is_public())
+        {
             self.check_gateway_namespace();
             self.check_gateway_balancer();
         }
@@ -45,7 +46,7 @@ impl Resolver<'_> {
 
     /// On AWS the Service of an Istio Gateway gets a network load balancer, never an application one.
     fn check_gateway_balancer(&mut self) {
-        if !self.spec.edge.gateway.is_istio() || self.extensions.edge.shares_gateway() {
+        if !self.spec.edge.owns_istio_gateway() {
             return;
         }
         for region in &self.regions {

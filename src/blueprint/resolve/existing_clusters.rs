@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::Resolver;
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::merged_cluster::MergedCluster;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::{Postgres, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
@@ -13,7 +13,7 @@ use crate::path;
 
 impl Resolver<'_> {
     pub(super) fn check_existing_cluster(&mut self, at: &Path, cluster: &Postgres) {
-        let merged = self.extensions.merged_cluster(cluster);
+        let merged = self.spec.merged_cluster(cluster);
         self.check_kept_network(at, merged);
         self.check_kept_replication(at, merged);
         self.check_image_of_copies(at, merged);
@@ -88,7 +88,7 @@ impl Resolver<'_> {
         }
         let title = format!(
             "hagen assumes that this Cluster runs PostgreSQL {}",
-            merged.cluster.spec.version
+            merged.cluster.spec.version()
         );
         self.problems.push(
             Diagnostic::warning("BP670", Place::Key(at.clone()), title)
@@ -141,7 +141,11 @@ impl Resolver<'_> {
             let winner = merged.block_field("scheduledBackup.spec.schedule");
             self.warn_of_override(winner, &format!("`{at}.backup.full`"));
         }
-        if merged.archive.retention.is_some_and(|time| time != resolved.retention) {
+        if merged
+            .written_backup()
+            .and_then(|backup| backup.retention)
+            .is_some_and(|time| time != resolved.retention())
+        {
             let winner = merged.block_field("objectStore.spec.retentionPolicy");
             self.warn_of_override(winner, &format!("`{at}.backup.retention`"));
         }
@@ -172,7 +176,9 @@ impl Resolver<'_> {
 
     /// A region that is lost, or that has left the blueprint, still has its archive.
     fn check_distinct_server_names(&mut self, at: &Path, merged: MergedCluster<'_>) {
-        let written = &merged.archive.server_names;
+        let Some(written) = merged.written_backup().map(|backup| &backup.server_names) else {
+            return;
+        };
         let unnamed = all_regions(self.spec).filter(|region| !written.contains_key(*region));
         let mut owners = BTreeMap::new();
         for region in unnamed.chain(written.keys()) {
@@ -194,7 +200,9 @@ impl Resolver<'_> {
 
     /// A renamed region looks like one that has left after a recovery, so this is only a warning.
     fn check_server_name_regions(&mut self, at: &Path, merged: MergedCluster<'_>) {
-        let written = &merged.archive.server_names;
+        let Some(written) = merged.written_backup().map(|backup| &backup.server_names) else {
+            return;
+        };
         let mut homes = self
             .regions
             .iter()
@@ -230,9 +238,8 @@ impl Resolver<'_> {
     /// object store has none. Terraform, replication and every other backup tool need it.
     pub(super) fn serves_only_existing_archives(&self, name: &str, destination: &raw::Destination) -> bool {
         let spec = self.spec;
-        let is_created = spec.platform.aws.is_some()
-            && destination.endpoint.is_none()
-            && !self.extensions.destination(name).is_in_other_account();
+        let is_created =
+            spec.platform.aws.is_some() && destination.endpoint.is_none() && !destination.is_in_other_account();
         if is_created || destination.replicate_to.is_some() {
             return false;
         }
@@ -245,15 +252,13 @@ impl Resolver<'_> {
                 .sources
                 .values()
                 .any(|source| lists(&source.to) || source.destination_name() == Some(name));
-        let mut clusters = spec
+        let mut archives = spec
             .postgres
-            .iter()
-            .filter(|(_, cluster)| cluster.backup.as_ref().is_some_and(|backup| lists(&backup.to)))
-            .map(|(cluster, _)| self.extensions.postgres.get(cluster))
+            .values()
+            .filter_map(|cluster| cluster.backup.as_ref())
+            .filter(|backup| lists(&backup.to))
             .peekable();
-        !has_other_user
-            && clusters.peek().is_some()
-            && clusters.all(|own| own.is_some_and(|own| own.backup.path.is_some()))
+        !has_other_user && archives.peek().is_some() && archives.all(|backup| backup.path.is_some())
     }
 }
 

@@ -14,10 +14,9 @@ const CILIUM: &str = "cilium";
 impl Resolver<'_> {
     pub(super) fn check_existing_edge(&mut self) {
         let edge = &self.spec.edge;
-        let added = &self.extensions.edge;
         let class = path!["edge", "ingressClass"];
         let shared = path!["edge", "gateway", "namespace"];
-        if added.is_plain && edge.namespace.is_none() {
+        if edge.ingress() == Ingress::Plain && edge.namespace.is_none() {
             let why = "the NetworkPolicies must admit the pods of the ingress controller";
             self.report_missing(
                 &path!["edge"],
@@ -27,16 +26,16 @@ impl Resolver<'_> {
                 path!["edge", "ingress"],
             );
         }
-        if added.ingress_class.is_some() && !matches!(edge.ingress, Ingress::Nginx | Ingress::Alb) {
+        if edge.ingress_class.is_some() && !matches!(edge.ingress(), Ingress::Nginx | Ingress::Plain | Ingress::Alb) {
             self.reject_ignored(class.clone(), path!["edge", "ingress"], "hagen renders no Ingress");
         }
-        if !added.shares_gateway() {
-            if added.gateway.listener.is_some() {
+        if !edge.shares_gateway() {
+            if edge.gateway.listener.is_some() {
                 let why = "`listener` names a listener of an existing Gateway";
                 self.report_missing(&path!["edge", "gateway"], "namespace", "gateways", why, shared);
             }
-        } else if edge.ingress != Ingress::GatewayApi {
-            let decides = if added.is_plain {
+        } else if edge.ingress() != Ingress::GatewayApi {
+            let decides = if edge.ingress() == Ingress::Plain {
                 class
             } else {
                 path!["edge", "ingress"]
@@ -63,15 +62,14 @@ impl Resolver<'_> {
     /// Warns about Cilium's proxy, which no peer of a NetworkPolicy can name.
     fn check_proxy_identity(&mut self) {
         let edge = &self.spec.edge;
-        let added = &self.extensions.edge;
-        let at = if added.is_plain
-            && added
+        let at = if edge.ingress() == Ingress::Plain
+            && edge
                 .ingress_class
                 .as_ref()
                 .is_some_and(|class| class.as_str() == CILIUM)
         {
             path!["edge", "ingressClass"]
-        } else if edge.ingress == Ingress::GatewayApi && edge.gateway.class.as_str() == CILIUM {
+        } else if edge.ingress() == Ingress::GatewayApi && edge.gateway.class.as_str() == CILIUM {
             path!["edge", "gateway", "class"]
         } else {
             return;
@@ -95,9 +93,9 @@ impl Resolver<'_> {
 
     /// Warns about routes that would attach to the listener for plain HTTP of a shared Gateway.
     fn check_listener(&mut self) {
-        let added = &self.extensions.edge;
-        let has_routes = added.shares_gateway() && self.spec.edge.ingress == Ingress::GatewayApi;
-        if !has_routes || added.gateway.listener.is_some() {
+        let edge = &self.spec.edge;
+        let has_routes = edge.shares_gateway() && edge.ingress() == Ingress::GatewayApi;
+        if !has_routes || edge.gateway.listener.is_some() {
             return;
         }
         let place = Place::Value(path!["edge", "gateway", "namespace"]);
@@ -114,7 +112,7 @@ impl Resolver<'_> {
     }
 
     pub(super) fn check_aliases(&mut self, service: &Service) {
-        let aliases = self.extensions.route_aliases(&service.name);
+        let aliases = self.spec.route_aliases(&service.name);
         if aliases.is_empty() {
             return;
         }
@@ -123,7 +121,7 @@ impl Resolver<'_> {
             let decides = path!["services", &service.name, "platform"];
             return self.reject_ignored(at, decides, "only routes on Kubernetes have aliases");
         }
-        let records = dns::records_in_order(self.spec, self.extensions, &self.regions);
+        let records = dns::records(self.spec, &self.regions);
         for (index, alias) in aliases.iter().enumerate() {
             let (fault, fix) = if service.host.as_deref() == Some(alias.as_str()) || aliases[..index].contains(alias) {
                 ("is a name of this route already", "remove it")
@@ -132,7 +130,7 @@ impl Resolver<'_> {
                     "has its own entry in `dns.records`",
                     "remove that record, and make the alias a CNAME of the host",
                 )
-            } else if index == MAX_GATEWAY_ALIASES && self.spec.edge.ingress == Ingress::GatewayApi {
+            } else if index == MAX_GATEWAY_ALIASES && self.spec.edge.ingress() == Ingress::GatewayApi {
                 (
                     "exceeds the number of host names that an HTTPRoute allows",
                     "keep 14 aliases, and redirect the others",

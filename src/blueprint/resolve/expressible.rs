@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Resolver;
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{ItemRef, Service, dns, names, raw};
 use crate::diagnostics::{Diagnostic, Place};
@@ -27,7 +27,7 @@ impl Resolver<'_> {
         {
             self.check_variable_prefixes(service);
         }
-        if self.spec.edge.ingress != raw::Ingress::None {
+        if self.spec.edge.ingress() != raw::Ingress::None {
             self.check_route_conflicts(services);
         }
         self.check_duration_ranges();
@@ -162,7 +162,7 @@ impl Resolver<'_> {
             let Some(route) = &service.spec.route else { continue };
             let Some(host) = service.host.as_deref() else { continue };
             let at = path!["services", &service.name, "route"];
-            let aliases = self.extensions.route_aliases(&service.name).iter().enumerate();
+            let aliases = self.spec.route_aliases(&service.name).iter().enumerate();
             let aliases = aliases.map(|(index, alias)| (alias.as_str(), at.key("aliases").index(index)));
             for (host, field) in std::iter::once((host, at.key("host"))).chain(aliases) {
                 if host.contains('_') {
@@ -207,12 +207,15 @@ impl Resolver<'_> {
     fn check_certificate_names(&mut self, hosts: &BTreeMap<&str, Path>) {
         let edge = &self.spec.edge;
         if edge.tls.issuer.is_none()
-            || self.extensions.edge.shares_gateway()
-            || !matches!(edge.ingress, raw::Ingress::GatewayApi | raw::Ingress::Nginx)
+            || self.spec.edge.shares_gateway()
+            || !matches!(
+                edge.ingress(),
+                raw::Ingress::GatewayApi | raw::Ingress::Nginx | raw::Ingress::Plain
+            )
         {
             return;
         }
-        let records = dns::records_in_order(self.spec, self.extensions, &self.regions);
+        let records = dns::records(self.spec, &self.regions);
         let mut names = 0;
         let too_many = hosts.iter().find(|(host, _)| {
             names += if records.iter().any(|record| record.host == **host) {

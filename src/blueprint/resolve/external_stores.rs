@@ -70,7 +70,7 @@ impl Resolver<'_> {
             let at = path!["redis", name, "platform"];
             let manager = offer.name;
             let is_cluster = offer.is_always_cluster;
-            let unclear = cluster.shards.is_none() && cluster.topology == raw::Topology::Cluster && !is_cluster;
+            let unclear = cluster.shards.is_none() && cluster.topology() == raw::Topology::Cluster && !is_cluster;
             let managed = ManagedStore::find_redis(spec, name.as_str());
             stores.push(UnrenderedStore {
                 name: name.as_str(),

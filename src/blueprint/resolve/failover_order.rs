@@ -12,7 +12,7 @@ impl Resolver<'_> {
         for name in spec.regions.keys().chain(spec.reserve_regions.keys()) {
             self.check_failover_entries(name);
         }
-        let order = FailoverOrder::new(spec, self.extensions, &self.regions);
+        let order = FailoverOrder::new(spec, &self.regions);
         let skipped = self
             .regions
             .iter()
@@ -25,7 +25,7 @@ impl Resolver<'_> {
         let spec = self.spec;
         let declared = spec.regions.keys().chain(spec.reserve_regions.keys());
         let others: Vec<&str> = declared.map(String::as_str).filter(|name| *name != region).collect();
-        let listed = self.extensions.failover_to(region);
+        let listed = self.spec.failover_to(region);
         for (index, name) in listed.iter().enumerate() {
             let place = Place::Value(path!["regions", region, "failoverTo"].index(index));
             let problem = if name == region {
@@ -52,9 +52,9 @@ impl Resolver<'_> {
     ///
     /// A listed region that is lost, a reserve or without traffic is passed over in silence. Those are states that a
     /// region passes through, while the list stays as it is.
-    fn skipped_first_choice(&self, order: FailoverOrder<'_, '_>, from: &Region) -> Option<Diagnostic> {
+    fn skipped_first_choice(&self, order: FailoverOrder<'_>, from: &Region) -> Option<Diagnostic> {
         let fallbacks = order.fallbacks(from);
-        let mut listed = self.extensions.failover_to(&from.name).iter().enumerate();
+        let mut listed = self.spec.failover_to(&from.name).iter().enumerate();
         let (index, wanted) =
             listed.find_map(|(index, name)| Some((index, *fallbacks.iter().find(|region| region.name == *name)?)))?;
         let chosen = fallbacks.first().filter(|chosen| chosen.name != wanted.name)?;

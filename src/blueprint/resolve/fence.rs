@@ -18,7 +18,7 @@ impl Resolver<'_> {
                 continue;
             }
 
-            if self.extensions.written_fence(&cluster.name) == Some(true)
+            if cluster.spec.fence == Some(true)
                 && let Some((why, fix)) = cluster.fence_obstacle()
             {
                 let at = path!["postgres", &cluster.name];

@@ -11,7 +11,7 @@ impl Resolver<'_> {
         for new in clusters {
             let Some(reference) = &new.spec.follows else { continue };
             // BP680 refuses the pair, so advice on how to make `follows` work would mislead.
-            if self.extensions.migration_source(&new.name).is_some() {
+            if new.spec.migrate_from.is_some() {
                 continue;
             }
             let at = path!["postgres", &new.name, "follows"];
@@ -73,12 +73,13 @@ impl Resolver<'_> {
             .is_some_and(|cross| cross.mode == raw::CrossRegionMode::Logical);
         let faults = [
             (
-                new.spec.version < old.spec.version,
+                new.spec.version() < old.spec.version(),
                 format!(
                     "the schema of PostgreSQL {} may not load into {}",
-                    old.spec.version, new.spec.version
+                    old.spec.version(),
+                    new.spec.version()
                 ),
-                format!("set `version: {}` or higher under `{at}`", old.spec.version),
+                format!("set `version: {}` or higher under `{at}`", old.spec.version()),
             ),
             (
                 new.user != old.user,

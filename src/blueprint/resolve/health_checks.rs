@@ -14,7 +14,7 @@ impl Resolver<'_> {
         // One TLS version applies to all records, so only the first is reported.
         let mut tls_problem = None;
         for record in &self.dns_records() {
-            let health = RecordHealth::new(self.spec, self.extensions, record.label, record.spec);
+            let health = RecordHealth::new(self.spec, record.label, record.spec);
             let evidence = health.evidence();
             if let Some(problem) = unrouted_path(record, &health, services) {
                 problems.push(problem);
@@ -47,7 +47,7 @@ fn record_field(record: &Record<'_>) -> Path {
 /// A public route must serve the path that Route 53 probes, or every region counts as down.
 fn unrouted_path(record: &Record<'_>, health: &RecordHealth<'_>, services: &[Service]) -> Option<Diagnostic> {
     let host = &record.host;
-    let path = record.spec.health.path.as_str();
+    let path = record.spec.health.path();
     let of_host: Vec<&Service> = services
         .iter()
         .filter(|service| service.on_kubernetes() && service.host.as_ref() == Some(host))
@@ -81,7 +81,8 @@ fn unknown_path(record: &Record<'_>, doubt: &HealthDoubt<'_>) -> Diagnostic {
     let at = record_field(record);
     let title = format!(
         "hagen cannot tell whether `{}` answers its health check at `{}`",
-        record.host, record.spec.health.path
+        record.host,
+        record.spec.health.path()
     );
     let mut problem = Diagnostic::warning("BP700", Place::Key(at.key("health").key("path")), title)
         .rests_on(at)

@@ -3,8 +3,8 @@
 
 use super::Resolver;
 use crate::blueprint::cloudnative::{self, OPERATOR_ARCHIVE_TIMEOUT, PASSWORD};
-use crate::blueprint::cluster_spec::{CnpgBlock, KeptGroup};
 use crate::blueprint::merged_cluster::MergedCluster;
+use crate::blueprint::raw::cluster_spec::{CnpgBlock, KeptGroup};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Postgres, raw};
 use crate::document::{Node, Path};
@@ -17,7 +17,7 @@ const BECAUSE: &str = "the `kubernetes` block, or else the operator's default";
 impl Resolver<'_> {
     pub(super) fn fill_kept_facts(&mut self, at: &Path, cluster: &mut Postgres) {
         let written = cluster.clone();
-        let merged = self.extensions.merged_cluster(&written);
+        let merged = self.spec.merged_cluster(&written);
         if merged.keeps(KeptGroup::Settings) {
             self.fill_login(at, cluster, merged.block);
         }
@@ -25,7 +25,7 @@ impl Resolver<'_> {
             let (mode, standbys) = read_replication(merged.block);
             let word = serde_json::json!(mode);
             self.record_derived(&at.key("replication"), word.as_str().unwrap_or_default(), BECAUSE);
-            cluster.spec.replication = mode;
+            cluster.spec.replication = Some(mode);
             cluster.spec.synchronous_nodes = standbys;
         }
         if let Some(backup) = &mut cluster.spec.backup {
@@ -78,15 +78,15 @@ fn read_replication(block: &CnpgBlock) -> (raw::Replication, u32) {
 }
 
 fn fill_backup(backup: &mut raw::PostgresBackup, merged: MergedCluster<'_>) {
-    if merged.keeps(KeptGroup::Settings) && merged.archive.archive_timeout.is_none() {
-        backup.archive_timeout = OPERATOR_ARCHIVE_TIMEOUT;
+    if merged.keeps(KeptGroup::Settings) {
+        backup.archive_timeout.get_or_insert(OPERATOR_ARCHIVE_TIMEOUT);
     }
 
     let policy = merged.block.object_store.spec.field("retentionPolicy").as_str();
     if let Some(days) = policy.and_then(quantities::barman_retention_days) {
-        backup.retention = Duration::from_secs(u64::from(days) * DAY);
+        backup.retention = Some(Duration::from_secs(u64::from(days) * DAY));
     } else if merged.keeps_backups_forever() {
-        backup.retention = cloudnative::ENDLESS_RETENTION;
+        backup.retention = Some(cloudnative::ENDLESS_RETENTION);
     }
 
     let schedule = merged.block.scheduled_backup.spec.field("schedule").as_str();

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::blueprint::extensions::Extensions;
 use crate::blueprint::raw;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
@@ -47,15 +46,10 @@ fn count_hosts(spec: &mut raw::Blueprint) {
 }
 
 /// Gives the locations of each lost region to the first serving region in its `failoverTo`, or else to the primary.
-fn move_locations(
-    spec: &mut raw::Blueprint,
-    extensions: &Extensions,
-    lost: &BTreeMap<String, raw::Region>,
-    primary: &str,
-) {
-    for (name, region) in lost {
+fn move_locations(spec: &mut raw::Blueprint, lost: &BTreeMap<String, raw::Region>, primary: &str) {
+    for region in lost.values() {
         let Some(geo) = &region.geo else { continue };
-        let mut listed = extensions.failover_to(name).iter();
+        let mut listed = region.failover_to.iter();
         let heir = listed.find(|other| spec.regions.get(*other).is_some_and(raw::Region::can_serve));
         if let Some(heir) = spec.regions.get_mut(heir.map_or(primary, String::as_str)) {
             heir.geo.get_or_insert_default().add_locations(geo);
@@ -65,7 +59,7 @@ fn move_locations(
 
 /// Moves the lost regions to `lost_regions`. A `crossRegion` stays even without copies, because member names depend on
 /// it.
-pub(super) fn remove_lost_regions(spec: &mut raw::Blueprint, extensions: &Extensions) {
+pub(super) fn remove_lost_regions(spec: &mut raw::Blueprint) {
     count_hosts(spec);
     let (lost, living): (BTreeMap<_, _>, _) = std::mem::take(&mut spec.regions)
         .into_iter()
@@ -76,7 +70,7 @@ pub(super) fn remove_lost_regions(spec: &mut raw::Blueprint, extensions: &Extens
         return;
     };
     let primary = name.clone();
-    move_locations(spec, extensions, &lost, &primary);
+    move_locations(spec, &lost, &primary);
     let has =
         |regions: &BTreeMap<String, raw::Region>, zone: &String| regions.values().any(|item| item.zones.contains(zone));
     // A host without a zone is in the former primary region.

@@ -124,8 +124,7 @@ impl Resolver<'_> {
             for (field, _, advice) in written.into_iter().filter(|(_, is_written, _)| *is_written) {
                 self.reject_managed_field(at.key(field), at.key("platform"), title(field), advice);
             }
-            let is_standalone = self.extensions.redis_topologies.is_standalone(name.as_str());
-            if own.topology == raw::Topology::Instance && !is_standalone {
+            if own.topology() == raw::Topology::Instance {
                 let fix = AdvisedTopology::Sentinel
                     .advise("name the provider in `platform`, set `topology: standalone`, or set `topology: sentinel`");
                 let advice = (
@@ -360,7 +359,7 @@ impl Resolver<'_> {
 
     fn check_managed_topology(&mut self, store: &ManagedStore<'_>, own: &raw::Redis) {
         let at = store.blueprint_path();
-        if own.topology != raw::Topology::Instance {
+        if !matches!(own.topology(), raw::Topology::Instance | raw::Topology::Standalone) {
             return;
         }
         if store.vendor.offer().is_always_cluster {

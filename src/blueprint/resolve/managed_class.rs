@@ -164,7 +164,7 @@ fn redis_refusals(store: &ManagedStore<'_>, own: &raw::Redis) -> Vec<Refusal> {
             why,
             "set `topology: instance`",
         );
-    } else if own.topology == raw::Topology::Cluster && own.shards.is_none() {
+    } else if own.topology() == raw::Topology::Cluster && own.shards.is_none() {
         let why = "Terraform must know whether to create a cluster";
         let fix = &AdvisedTopology::Cluster.advise("set `topology: instance` beside `instance`, or else `shards: 3`");
         refuse(

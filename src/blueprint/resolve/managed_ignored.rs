@@ -36,10 +36,10 @@ fn ignored_postgres_fields(own: &raw::Postgres) -> Vec<(&'static str, bool)> {
 fn ignored_redis_fields(own: &raw::Redis) -> Vec<(&'static str, bool)> {
     let logins = &own.auth;
     vec![
-        ("nodeTimeout", own.node_timeout.millis() != 5000),
-        ("requireFullCoverage", own.require_full_coverage),
-        ("minReplicasToWrite", own.min_replicas_to_write > 0),
-        ("persistence", is_set(&own.persistence)),
+        ("nodeTimeout", own.node_timeout().millis() != 5000),
+        ("requireFullCoverage", own.require_full_coverage()),
+        ("minReplicasToWrite", own.min_replicas_to_write() > 0),
+        ("persistence", own.persistence.as_ref().is_some_and(is_set)),
         ("resources", own.resources.is_some()),
         ("sentinel", own.sentinel.is_some()),
         ("directories", is_set(&own.directories)),

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use super::Resolver;
-use crate::blueprint::migration::MigrationSource;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::blueprint::{Postgres, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
@@ -46,7 +46,7 @@ impl Resolver<'_> {
     pub(super) fn check_migrations(&mut self, clusters: &[Postgres], namespace: &str) {
         let mut earlier = Vec::new();
         for cluster in clusters {
-            let Some(source) = self.extensions.migration_source(&cluster.name) else {
+            let Some(source) = cluster.spec.migrate_from.as_ref() else {
                 continue;
             };
             if !cluster.uses_cnpg() {
@@ -104,10 +104,10 @@ impl Resolver<'_> {
                 "remove one of them; from hagen's own Patroni, `follows` has the shorter outage",
             );
         }
-        if !source.skip.extensions.is_empty() && spec.version < EXCLUDES_EXTENSIONS {
+        if !source.skip.extensions.is_empty() && spec.version() < EXCLUDES_EXTENSIONS {
             refuse(
                 source_field(cluster).key("skip").key("extensions"),
-                &format!("`pg_dump` of PostgreSQL {} cannot skip an extension", spec.version),
+                &format!("`pg_dump` of PostgreSQL {} cannot skip an extension", spec.version()),
                 "set the cluster's `version` to 17 or later, or drop the extensions on the source",
             );
         }

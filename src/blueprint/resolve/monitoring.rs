@@ -7,12 +7,7 @@ use crate::path;
 impl Resolver<'_> {
     /// Whether Prometheus may scrape a service.
     pub(super) fn resolve_scraping(&mut self, name: &str, service: &raw::Service) -> bool {
-        if self
-            .extensions
-            .services
-            .get(name)
-            .is_none_or(|own| own.metrics.enabled != Some(false))
-        {
+        if service.metrics.enabled != Some(false) {
             return true;
         }
         let at = path!["services", name, "metrics"];
@@ -34,7 +29,7 @@ impl Resolver<'_> {
     }
 
     pub(super) fn check_existing_alertmanager(&mut self) {
-        if self.extensions.monitoring.alertmanager.existing != Some(true) {
+        if !self.spec.has_existing_alertmanager() {
             return;
         }
         let at = path!["monitoring", "alertmanager", "existing"];

@@ -2,8 +2,8 @@
 
 use super::Resolver;
 use crate::blueprint::cloudnative::{self, PASSWORD, REPLICATION};
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::merged_cluster::MergedCluster;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::units::Bytes;
 use crate::blueprint::{Postgres, parameters, raw};
 use crate::diagnostics::{Diagnostic, Place};
@@ -181,7 +181,7 @@ impl Resolver<'_> {
                 ),
             );
         }
-        let merged = self.extensions.merged_cluster(cluster);
+        let merged = self.spec.merged_cluster(cluster);
         self.check_cnpg_image(at, merged);
         self.check_cnpg_parameters(at, merged);
         self.check_cnpg_standbys(at, cluster);
@@ -201,8 +201,8 @@ impl Resolver<'_> {
     fn check_cnpg_image(&mut self, at: &Path, merged: MergedCluster<'_>) {
         let spec = &merged.cluster.spec;
         let Some(image) = &spec.image else {
-            if cloudnative::default_image(spec.version).is_none() && !self.is_dropped(&at.key("image")) {
-                let title = format!("hagen knows no CloudNativePG image of PostgreSQL {}", spec.version);
+            if cloudnative::default_image(spec.version()).is_none() && !self.is_dropped(&at.key("image")) {
+                let title = format!("hagen knows no CloudNativePG image of PostgreSQL {}", spec.version());
                 self.reject_value(
                     "BP407",
                     at.key("version"),
@@ -220,16 +220,16 @@ impl Resolver<'_> {
         let place = Place::Value(at.key("image"));
         // Such a Cluster already runs, so the advice must not be another kind of image.
         let keeps_pods = merged.keeps(KeptGroup::Pods);
-        if major != Some(spec.version) {
+        if major != Some(spec.version()) {
             let title = format!(
                 "the tag `{tag}` does not start with the version of PostgreSQL, {}",
-                spec.version
+                spec.version()
             );
             self.problems.push(
                 Diagnostic::error("BP407", place, title)
                     .rests_on(at.key("version"))
                     .because("the operator reads the version from the tag, and upgrades the data when it rises")
-                    .fix(match cloudnative::current_image(spec.version) {
+                    .fix(match cloudnative::current_image(spec.version()) {
                         Some(image) if !keeps_pods => {
                             format!("set `image: {image}`, or make the tag and `version` agree")
                         }
@@ -279,7 +279,7 @@ impl Resolver<'_> {
         let members = spec.member_count();
         let nodes = spec.synchronous_nodes;
         let waits =
-            spec.replication.is_synchronous() && (members > 1 || spec.replication != raw::Replication::Synchronous);
+            spec.replication().is_synchronous() && (members > 1 || spec.replication() != raw::Replication::Synchronous);
         let zones = self
             .regions
             .iter()
@@ -289,7 +289,7 @@ impl Resolver<'_> {
             .min()
             .filter(|zones| *zones > 1)
             .map_or(0, |zones| (members as usize).div_ceil(zones));
-        let merged = self.extensions.merged_cluster(cluster);
+        let merged = self.spec.merged_cluster(cluster);
         // `admission` reports the block's own number, at its line.
         if waits && nodes >= members && !merged.keeps_replication() {
             let (field, fix) = match members {
@@ -420,7 +420,7 @@ impl Resolver<'_> {
                 _ => false,
             };
             // The checks of `migrateFrom` refuse this name, and say where it belongs instead.
-            let is_of_source = name == "postgres" && self.extensions.migration_source(&cluster.name).is_some();
+            let is_of_source = name == "postgres" && cluster.spec.migrate_from.is_some();
             if is_of_source || (is_usable && merged.keeps(KeptGroup::Settings)) {
                 continue;
             }
@@ -498,7 +498,7 @@ impl Resolver<'_> {
         let spec = &cluster.spec;
         let logins = at.key("credentials");
         // Some existing Clusters give their application the superuser's Secret.
-        let is_kept = self.extensions.merged_cluster(cluster).keeps(KeptGroup::Settings);
+        let is_kept = self.spec.merged_cluster(cluster).keeps(KeptGroup::Settings);
         let application = spec.credentials.application.as_ref().map(|login| &login.secret);
         let written = [
             (

@@ -2,8 +2,8 @@
 
 use super::Resolver;
 use crate::blueprint::budget::{Budget, RESERVED};
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::Pool;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::{Postgres, PostgresRuntime, Service};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::path;
@@ -66,7 +66,7 @@ impl Resolver<'_> {
                 .any(|name| name.as_str() == "max_connections");
             let place = at.key("parameters").key("max_connections");
             // An existing Cluster already runs with these clients, unless hagen adds a pool.
-            let is_existing = pools == 0 && self.extensions.merged_cluster(cluster).keeps(KeptGroup::Settings);
+            let is_existing = pools == 0 && self.spec.merged_cluster(cluster).keeps(KeptGroup::Settings);
             let mut problem = Diagnostic::new(
                 "BP190",
                 if is_existing { Level::Warning } else { Level::Error },

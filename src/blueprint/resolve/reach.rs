@@ -91,7 +91,13 @@ impl Resolver<'_> {
         };
         let store = path![section, &need.name];
         // BP680 refuses `crossRegion` until the cutover, and a fixed address would not follow the cutover.
-        let fix = if need.target == NeedTarget::Postgres && self.extensions.migration_source(&need.name).is_some() {
+        let fix = if need.target == NeedTarget::Postgres
+            && self
+                .spec
+                .postgres
+                .get(need.name.as_str())
+                .is_some_and(|cluster| cluster.migrate_from.is_some())
+        {
             format!("migrate with `{primary}` as the only region, and then add the others together with `crossRegion`")
         } else {
             format!("{way}; or set the address yourself: `env: {{{variable}: HOST}}`")

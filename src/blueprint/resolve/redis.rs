@@ -34,13 +34,13 @@ impl Resolver<'_> {
     fn resolve_redis_store(&mut self, name: &str, spec: &raw::Redis) -> Redis {
         let at = path!["redis", name];
         self.check_tier_exists(&at, spec.tier.as_ref());
-        self.check_standalone(&at, name, spec);
-        self.check_redis_access(&at, name, spec);
+        self.check_standalone(&at, spec);
+        self.check_redis_access(&at, spec);
         let rendered = matches!(
             spec.platform,
             raw::StorePlatform::Kubernetes | raw::StorePlatform::Hosts
         );
-        if rendered && spec.topology == raw::Topology::Cluster && spec.shards() < 3 {
+        if rendered && spec.topology() == raw::Topology::Cluster && spec.shards() < 3 {
             self.problems.push(
                 Diagnostic::error(
                     "BP060",
@@ -51,7 +51,7 @@ impl Resolver<'_> {
                 .fix("set `shards: 3` or more; for one server, replace `shards` with `topology: standalone`"),
             );
         }
-        if spec.min_replicas_to_write > 0 && spec.min_replicas_to_write >= spec.replicas_per_shard {
+        if spec.min_replicas_to_write() > 0 && spec.min_replicas_to_write() >= spec.replicas_per_shard() {
             self.problems.push(
                 Diagnostic::error(
                     "BP061",
@@ -62,7 +62,7 @@ impl Resolver<'_> {
                 .because("the promoted primary has one replica fewer until the failed node returns (measured)")
                 .fix(format!(
                     "set `replicasPerShard: {}`, or leave `minReplicasToWrite` out",
-                    spec.min_replicas_to_write + 1
+                    spec.min_replicas_to_write() + 1
                 )),
             );
         }
@@ -100,7 +100,7 @@ impl Resolver<'_> {
                 );
             }
         }
-        let eviction = spec.eviction.unwrap_or(match spec.usage {
+        let eviction = spec.eviction.unwrap_or(match spec.usage() {
             raw::Usage::Cache => raw::Eviction::AllkeysLru,
             raw::Usage::Sessions | raw::Usage::Queue | raw::Usage::Pubsub => raw::Eviction::Noeviction,
         });
@@ -190,7 +190,7 @@ impl Resolver<'_> {
     fn check_redis_renderable(&mut self, at: &Path, name: &str, spec: &raw::Redis) {
         self.check_redis_secret_files(at, spec);
         self.check_sentinel_settings(at, name, spec);
-        if spec.node_timeout.millis() < 500 {
+        if spec.node_timeout().millis() < 500 {
             self.problems.push(
                 Diagnostic::error(
                     "BP111",
@@ -258,7 +258,7 @@ impl Resolver<'_> {
 
     /// The bus port defaults to the client port + 10000.
     fn check_bus_port(&mut self, at: &Path, spec: &raw::Redis) {
-        if spec.topology != raw::Topology::Cluster {
+        if spec.topology() != raw::Topology::Cluster {
             return;
         }
         let all_have_own = !spec.hosts.is_empty() && spec.hosts.values().all(|host| host.ports.is_some());
@@ -362,7 +362,7 @@ impl Resolver<'_> {
         for (host, facts) in &spec.hosts {
             self.check_host_zone(&at.key("hosts").key(host).key("zone"), &facts.zone);
         }
-        let wanted = (spec.shards() * (1 + spec.replicas_per_shard)) as usize;
+        let wanted = (spec.shards() * (1 + spec.replicas_per_shard())) as usize;
         for region in self.regions.clone() {
             if spec
                 .regions
@@ -386,7 +386,7 @@ impl Resolver<'_> {
                     .because(format!(
                         "{} shards × (1 + {} replicas) = {wanted} nodes",
                         spec.shards(),
-                        spec.replicas_per_shard
+                        spec.replicas_per_shard()
                     ))
                     .rests_on(at.key("shards"))
                     .rests_on(at.key("replicasPerShard"))

@@ -9,20 +9,16 @@ use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
 
 impl Resolver<'_> {
-    pub(super) fn check_redis_access(&mut self, at: &Path, name: &str, spec: &raw::Redis) {
-        let Some(own) = self.extensions.redis.get(name) else {
-            return;
-        };
-
+    pub(super) fn check_redis_access(&mut self, at: &Path, spec: &raw::Redis) {
         // An environment with another topology may switch an inherited router off.
-        let wants_router = own.router.as_ref().is_some_and(|router| router.enabled != Some(false));
+        let wants_router = spec.router.as_ref().is_some_and(|router| router.enabled != Some(false));
         if wants_router && !supports_router(spec) {
             self.problems.push(unsupported_router(at, spec));
         }
 
         let field = at.key("auth").key("allowCommands");
         let has_users = spec.auth.enabled && Vendor::for_redis(spec).is_none();
-        if !has_users && !own.auth.allow_commands.is_empty() {
+        if !has_users && !spec.auth.allow_commands.is_empty() {
             self.problems.push(
                 Diagnostic::warning("BP758", Place::Key(field), "`allowCommands` has no effect")
                     .because("hagen defines users only for a Redis that it runs itself, with `auth.enabled`")
@@ -30,7 +26,7 @@ impl Resolver<'_> {
             );
             return;
         }
-        for (index, command) in own.auth.allow_commands.iter().enumerate() {
+        for (index, command) in spec.auth.allow_commands.iter().enumerate() {
             self.problems
                 .extend(check_command(Place::Value(field.index(index)), command));
         }

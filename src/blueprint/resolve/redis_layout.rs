@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Resolver;
-use crate::blueprint::redis_layout::{LayoutEntry, ShardEntries};
+use crate::blueprint::raw::redis_layout::{LayoutEntry, ShardEntries};
 use crate::blueprint::{Redis, Region};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
@@ -14,10 +14,7 @@ impl Resolver<'_> {
         // An environment or a recovery may replace the region or the platform that a layout was written for.
         let may_be_inherited = environment.is_some() || self.spec.metadata.epoch > 0;
         for redis in stores {
-            let Some(fields) = self.extensions.redis.get(redis.name.as_str()) else {
-                continue;
-            };
-            for (name, layout) in &fields.layout {
+            for (name, layout) in &redis.spec.layout {
                 let at = path!["redis", &redis.name, "layout", name];
                 self.problems.extend(find_repeated_nodes(&at, layout));
 
@@ -72,7 +69,7 @@ fn find_unusable_entries(at: &Path, layout: &[ShardEntries], redis: &Redis, regi
     // Entries beyond the counts describe removed nodes, whose zones and hosts need not exist.
     let mut problems = Vec::new();
     for (shard, entries) in layout.iter().enumerate().take(spec.shards() as usize) {
-        let used = entries.iter().enumerate().take(1 + spec.replicas_per_shard as usize);
+        let used = entries.iter().enumerate().take(1 + spec.replicas_per_shard() as usize);
         for (rank, entry) in used.filter(|(_, entry)| !entry.fits(spec, zones)) {
             let title = format!("{} cannot run the node `{entry}`", region.name);
             problems.push(

@@ -64,7 +64,7 @@ impl Resolver<'_> {
         for (name, service) in &spec.services {
             self.check_duplicate_mounts(
                 &path!["services", name, "security", "writable"],
-                &service.security.writable,
+                service.security.writable(),
             );
         }
         for (name, cluster) in &spec.postgres {
@@ -139,12 +139,12 @@ impl Resolver<'_> {
                 .iter()
                 .filter(|region| has_nodes && cluster.in_region(region));
             for region in regions.filter(|region| !region.spec.zones.is_empty()) {
-                let layout = self.extensions.redis_layout(&cluster.name, &region.name);
+                let layout = cluster.spec.layout_in(&region.name);
                 for node in cluster.placement(region).nodes(layout) {
                     taken.entry(node.name).or_insert((at.clone(), true));
                 }
             }
-            if self.extensions.has_redis_router(self.spec, &cluster.name) {
+            if self.spec.has_redis_router(&cluster.name) {
                 let router = crate::blueprint::names::redis_router(&cluster.name);
                 taken.entry(router).or_insert((at.clone(), true));
             }
@@ -415,7 +415,7 @@ impl Resolver<'_> {
         let ports = store.spec.ports;
         let mut taken: BTreeMap<u16, PortOwner> = BTreeMap::new();
         let beside = if store.spec.is_sentinel() {
-            ("sentinel", ports.sentinel)
+            ("sentinel", ports.sentinel())
         } else {
             // `BP254` reports an overflow.
             ("bus", ports.bus.unwrap_or(ports.redis.saturating_add(10_000)))

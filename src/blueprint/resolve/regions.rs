@@ -59,7 +59,7 @@ impl Resolver<'_> {
 
     fn check_site_zones(&mut self) {
         for (name, region) in self.spec.regions.iter().chain(&self.spec.reserve_regions) {
-            if region.zones.len() > 1 && !self.extensions.has_zone_labels(name) {
+            if region.zones.len() > 1 && !self.spec.has_zone_labels(name) {
                 let place = Place::Value(path!["regions", name, "zoneLabels"]);
                 self.problems.push(
                     Diagnostic::error("BP662", place, "a region without zone labels cannot have several zones")
@@ -68,7 +68,7 @@ impl Resolver<'_> {
                         .fix("leave `zones` out; or label the nodes, and leave `zoneLabels` out"),
                 );
             }
-            if region.zones.len() > 1 && self.extensions.is_single_site(name) {
+            if region.zones.len() > 1 && self.spec.is_single_site(name) {
                 let place = Place::Value(path!["regions", name, "singleSite"]);
                 self.problems.push(
                     Diagnostic::error("BP662", place, "a single site cannot have several zones")
@@ -226,7 +226,7 @@ impl Resolver<'_> {
                 .fix("name the SecretStore or ClusterSecretStore in `platform.secrets.store`"),
             );
         }
-        if secrets.backend == raw::SecretsBackend::Reference && !self.extensions.platform.secrets.entries.is_empty() {
+        if secrets.backend == raw::SecretsBackend::Reference && !self.spec.platform.secrets.entries.is_empty() {
             let at = path!["platform", "secrets"];
             self.reject_ignored(
                 at.key("entries"),
@@ -234,7 +234,7 @@ impl Resolver<'_> {
                 "only `external-secrets` reads a secret store",
             );
         }
-        if spec.edge.ingress == raw::Ingress::Nginx && !self.extensions.edge.is_plain {
+        if spec.edge.ingress() == raw::Ingress::Nginx {
             self.problems.push(
                 Diagnostic::warning(
                     "BP026",
@@ -246,7 +246,7 @@ impl Resolver<'_> {
             );
         }
         for (name, cluster) in &spec.postgres {
-            if !cluster.uses_cnpg() && self.extensions.cnpg_block(name.as_str()).is_some() {
+            if !cluster.uses_cnpg() && cluster.kubernetes.is_some() {
                 let at = path!["postgres", name];
                 self.reject_ignored(
                     at.key("kubernetes"),

@@ -10,7 +10,7 @@ use crate::path;
 /// A misspelled key would leave the region on the registry that it is meant to avoid.
 pub(super) fn find_unused_registries(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut problems = Vec::new();
-    for (region, own) in &blueprint.extensions.regions {
+    for (region, own) in blueprint.spec.written_regions() {
         for from in own.registries.keys().map(|from| from.as_str()) {
             if blueprint
                 .all_images()

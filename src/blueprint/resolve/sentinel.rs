@@ -38,7 +38,7 @@ impl Resolver<'_> {
             );
         }
         if let Some(sentinel) = &spec.sentinel
-            && sentinel.failover_timeout < spec.node_timeout
+            && sentinel.failover_timeout < spec.node_timeout()
         {
             self.problems.push(
                 Diagnostic::error(
@@ -47,11 +47,11 @@ impl Resolver<'_> {
                     "the failover timeout is shorter than the time to detect a failed primary",
                 )
                 .rests_on(at.key("nodeTimeout"))
-                .because(format!("`nodeTimeout` is {:#} (F-RD-18, F-RD-20)", spec.node_timeout))
+                .because(format!("`nodeTimeout` is {:#} (F-RD-18, F-RD-20)", spec.node_timeout()))
                 .fix("set `failoverTimeout: 10s` or more"),
             );
         }
-        if spec.require_full_coverage {
+        if spec.require_full_coverage() {
             self.problems.push(
                 Diagnostic::error(
                     "BP117",
@@ -62,7 +62,7 @@ impl Resolver<'_> {
                 .fix("leave `requireFullCoverage` out"),
             );
         }
-        if spec.replicas_per_shard == 0 {
+        if spec.replicas_per_shard() == 0 {
             self.problems.push(
                 Diagnostic::error(
                     "BP118",
@@ -130,7 +130,7 @@ impl Resolver<'_> {
                 spec,
                 zones: there,
             };
-            let layout = self.extensions.redis_layout(name, &region.name);
+            let layout = spec.layout_in(&region.name);
             let nodes = placement.nodes(layout);
             let zones: Vec<&str> = if inside {
                 nodes.iter().map(|node| node.zone.as_str()).collect()
@@ -139,7 +139,7 @@ impl Resolver<'_> {
                 hosts.filter(|zone| there.iter().any(|known| known == zone)).collect()
             };
             // BP062 reports a wrong number of nodes.
-            if own.is_none() && zones.len() != 1 + spec.replicas_per_shard as usize {
+            if own.is_none() && zones.len() != 1 + spec.replicas_per_shard() as usize {
                 continue;
             }
             let count = zones.len();
@@ -181,7 +181,7 @@ impl Resolver<'_> {
             };
             let there = zones.iter().filter(|zone| *zone == fullest).count();
             // A single site loses its Redis together with the sentinels, so there would be nothing to fail over to.
-            if count - there < majority(count) && !self.extensions.is_single_site(&region.name) {
+            if count - there < majority(count) && !self.spec.is_single_site(&region.name) {
                 self.problems.push(
                     Diagnostic::warning(
                         "BP119",

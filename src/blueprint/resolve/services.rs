@@ -230,13 +230,12 @@ impl Resolver<'_> {
             (Some(route), raw::Exposure::Public) => route,
         };
         let edge = &self.spec.edge;
-        let added = &self.extensions.edge;
-        let by_istio = edge.ingress == raw::Ingress::GatewayApi && edge.gateway.is_istio() && !added.shares_gateway();
+        let by_istio = edge.ingress() == raw::Ingress::GatewayApi && edge.owns_istio_gateway();
         for (field, set) in [
             ("rateLimit", route.rate_limit.is_some() && !by_istio),
             ("connections", route.connections.is_some()),
         ] {
-            if set && (edge.ingress != raw::Ingress::Nginx || added.is_plain) {
+            if set && edge.ingress() != raw::Ingress::Nginx {
                 self.problems.push(
                     Diagnostic::error(
                         "BP038",
@@ -339,7 +338,7 @@ impl Resolver<'_> {
     pub(super) fn check_reference(&mut self, at: &Path, reference: &str, sections: &[&str]) -> bool {
         let (section, name) = reference.rsplit_once('.').unwrap_or((reference, ""));
         let spec = self.spec;
-        let stores = &self.extensions.stores;
+        let stores = &self.spec.stores;
         let is_there = match section {
             "stores" => stores.contains_key(name),
             "services" => spec.services.contains_key(name),

@@ -7,7 +7,7 @@ use crate::path;
 
 impl Resolver<'_> {
     pub(super) fn check_store_needs<'s>(&mut self, callers: impl Iterator<Item = &'s Service>) {
-        for (name, store) in &self.extensions.stores {
+        for (name, store) in &self.spec.stores {
             if let Some(url) = &store.url {
                 self.check_url_port(url.as_str(), path!["stores", name, "url"]);
             }
@@ -27,7 +27,7 @@ impl Resolver<'_> {
         let Some(name) = ItemRef::store_name(reference) else {
             return;
         };
-        let Some(store) = self.extensions.stores.get(name) else {
+        let Some(store) = self.spec.stores.get(name) else {
             return;
         };
         let at = path!["stores", name];

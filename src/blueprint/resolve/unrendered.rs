@@ -49,7 +49,7 @@ impl Resolver<'_> {
                     ("hosts", !cluster.hosts.is_empty()),
                     ("resources", cluster.resources.is_some()),
                     ("members", cluster.members.is_some() && !counts_members),
-                    ("replication", cluster.replication != raw::Replication::default()),
+                    ("replication", cluster.replication() != raw::Replication::default()),
                     ("backup", cluster.backup.is_some() && cluster.logical_dumps().is_none()),
                     ("parameters", !cluster.parameters.is_empty()),
                 ];

@@ -74,7 +74,7 @@ impl Resolver<'_> {
                 };
                 if let Some(store) = store.filter(is_self_hosted)
                     && store.is_sentinel()
-                    && !self.extensions.has_redis_router(self.spec, &need.name)
+                    && !self.spec.has_redis_router(&need.name)
                 {
                     let advice = address_advice(&need.name, store);
                     let prefix = names::env_prefix(&need.name);

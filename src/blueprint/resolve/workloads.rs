@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Resolver;
 use crate::blueprint::ItemRef;
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::raw::{self, Protocol, ServicePlatform, Variable};
 use crate::blueprint::units::Percent;
 use crate::diagnostics::{Diagnostic, Place};
@@ -272,7 +272,7 @@ impl Resolver<'_> {
         let plain = |path: &raw::AbsolutePath| path.as_str().trim_end_matches('/').to_owned();
         let mut taken: BTreeMap<String, &str> = service
             .security
-            .writable
+            .writable()
             .iter()
             .map(|mount| (plain(mount), "security.writable"))
             .collect();

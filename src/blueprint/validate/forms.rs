@@ -1,6 +1,6 @@
 //! Describes string formats in words, so that messages need not show a regular expression.
 
-use crate::blueprint::migration::SOURCE_NAME;
+use crate::blueprint::raw::migration::SOURCE_NAME;
 use crate::blueprint::raw::prose::{COMMAND, PROSE};
 use crate::blueprint::raw::{FOREIGN_NAME, LINE, SCHEDULE};
 

@@ -117,7 +117,7 @@ pub(crate) fn place_in_block(key: &str, fields: &Map<String, Value>) -> Option<S
     let (block, _) = fields
         .iter()
         .rev()
-        .find(|(_, schema)| schema["properties"]["routeMetadata"].is_object())?;
+        .find(|(_, schema)| follow(schema)["properties"]["routeMetadata"].is_object())?;
     Some(format!("{block}.{place}"))
 }
 

@@ -53,10 +53,10 @@ fn rendered_sentinel(manifest: &DatastoreManifest<'_>, stateful_set: &Value) -> 
 }
 
 pub(super) fn read_commands(manifest: &DatastoreManifest<'_>, redis: &Redis) -> Vec<PodCommand> {
-    let topology = match redis.spec.topology {
+    let topology = match redis.spec.topology() {
         Topology::Cluster => Some("cluster nodes"),
         Topology::Sentinel => Some("info replication"),
-        Topology::Instance => None,
+        Topology::Instance | Topology::Standalone => None,
     };
     let mut commands = Vec::new();
     for stateful_set in manifest.stateful_sets() {

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::subject::{RiskSubject, StorePart, is_from_hagen, pod_template, string_at};
 use super::workloads::restart_rating;
-use crate::blueprint::volume_claims::{VolumeClaim, VolumeScope, own_claim_name};
+use crate::blueprint::raw::volume_claims::{VolumeClaim, VolumeScope, own_claim_name};
 use crate::blueprint::{Blueprint, Region};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating};
 use crate::kubernetes::node_selection::{NodeLabel, NodeSelection, REQUIRED, ZONE, has_topology};
@@ -69,7 +69,7 @@ impl<'a> RescheduledWorkload<'a> {
     }
 
     fn bound_volumes(&self) -> Vec<BoundVolume<'a>> {
-        let claims = &self.blueprint.extensions().claims;
+        let claims = &self.blueprint.spec.claims;
         let mut volumes = Vec::new();
         if is_cnpg_cluster(self.old) {
             volumes.push(BoundVolume {

@@ -3,7 +3,7 @@
 use super::existing::ExistingNodes;
 use super::form::RedisForm;
 use super::site::PlannedRedis;
-use crate::blueprint::redis_layout::{LayoutEntry, ShardEntries};
+use crate::blueprint::raw::redis_layout::{LayoutEntry, ShardEntries};
 
 /// An existing node that would get another shard, zone or name.
 pub(super) struct NodeMove {

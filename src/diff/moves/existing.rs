@@ -7,7 +7,7 @@ use super::form::RedisForm;
 use super::site::PlannedRedis;
 use crate::blueprint::names;
 use crate::blueprint::placement::Node;
-use crate::blueprint::redis_layout::{LayoutEntry, ShardEntries};
+use crate::blueprint::raw::redis_layout::{LayoutEntry, ShardEntries};
 use crate::diff::kubernetes::parse_objects;
 use crate::kubernetes::tree::array_or_empty;
 use crate::state::{Layout, Member};

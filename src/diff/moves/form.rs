@@ -16,11 +16,11 @@ pub(super) enum RedisForm {
 
 impl RedisForm {
     pub(super) fn of_spec(spec: &raw::Redis) -> Self {
-        match spec.topology {
+        match spec.topology() {
             raw::Topology::Cluster => Self::Cluster,
             raw::Topology::Sentinel => Self::Sentinel,
-            raw::Topology::Instance if spec.has_volume() => Self::PersistentServer,
-            raw::Topology::Instance => Self::EphemeralServer,
+            raw::Topology::Instance | raw::Topology::Standalone if spec.has_volume() => Self::PersistentServer,
+            raw::Topology::Instance | raw::Topology::Standalone => Self::EphemeralServer,
         }
     }
 

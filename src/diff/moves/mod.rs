@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use super::kubernetes::whole_change;
 use super::{Change, ChangeKind, Difference, Risk, RiskRating};
 use crate::blueprint::Blueprint;
-use crate::blueprint::redis_layout::{LayoutEntry, ShardEntries};
+use crate::blueprint::raw::redis_layout::{LayoutEntry, ShardEntries};
 use crate::document::quote::yaml_string;
 use crate::path;
 use crate::render::ArtifactSet;

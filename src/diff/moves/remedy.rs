@@ -4,7 +4,7 @@ use super::detect::find_moved_nodes;
 use super::existing::ExistingNodes;
 use super::form::RedisForm;
 use super::site::PlannedRedis;
-use crate::blueprint::redis_layout::ShardEntries;
+use crate::blueprint::raw::redis_layout::ShardEntries;
 
 pub(super) enum MoveRemedy {
     Layout {
@@ -62,7 +62,7 @@ fn known_nodes(planned: &PlannedRedis<'_>, existing: &ExistingNodes) -> Vec<Shar
     let mut shards = existing.shards.clone();
     shards.resize(shards.len().max(planned.stated().len()), Vec::new());
 
-    let wanted = 1 + planned.redis.spec.replicas_per_shard as usize;
+    let wanted = 1 + planned.redis.spec.replicas_per_shard() as usize;
     for (shard, entries) in shards.iter_mut().enumerate() {
         // A shard that shrinks gives up the nodes of removed zones and hosts, instead of its last nodes.
         if entries.len() > wanted {

@@ -1,7 +1,7 @@
 //! One Redis in one region, as the blueprint wants it.
 
 use crate::blueprint::placement::Node;
-use crate::blueprint::redis_layout::{LayoutEntry, ShardEntries};
+use crate::blueprint::raw::redis_layout::{LayoutEntry, ShardEntries};
 use crate::blueprint::{Blueprint, Redis, Region, names};
 use crate::render::ArtifactSet;
 
@@ -43,9 +43,7 @@ impl<'a> PlannedRedis<'a> {
 
     /// The field `layout` of this region.
     pub(super) fn stated(&self) -> &'a [ShardEntries] {
-        self.blueprint
-            .extensions()
-            .redis_layout(&self.redis.name, &self.region.name)
+        self.redis.spec.layout_in(&self.region.name)
     }
 
     pub(super) fn can_run(&self, entry: &LayoutEntry) -> bool {

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::conversion::Conversion;
-use crate::blueprint::block::{KeptPart, PROBES};
 use crate::blueprint::images::follows_latest;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
+use crate::blueprint::raw::block::{KeptPart, PROBES};
 use crate::blueprint::units::{Bytes, Cpu};
 use crate::import::container::import_probes;
 use crate::import::objects::{array_or_empty, str_or_empty};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::import::strip_defaults::{JsonFields, insert_nonempty, take_map};
 use crate::import::workload::{ImportedWorkload, KEPT_SCHEDULE};
 

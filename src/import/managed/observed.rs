@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::{Map, Value, json};
 
 use crate::blueprint::cloudnative::CLUSTER_LABEL;
-use crate::blueprint::declared_stores::FailoverMode;
-use crate::blueprint::observed_instances::{FailingPart, ObservedInstances};
 use crate::blueprint::raw::ObjectName;
+use crate::blueprint::raw::declared_stores::FailoverMode;
+use crate::blueprint::raw::observed_instances::{FailingPart, ObservedInstances};
 use crate::import::draft::ImportedStore;
 use crate::import::objects::NamespaceObjects;
 use crate::import::places::count_hosts_by_zone;

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::conversion::{Conversion, Misfit};
-use crate::blueprint::block::KeptPart;
 use crate::blueprint::names;
 use crate::blueprint::raw::Shutdown;
+use crate::blueprint::raw::block::KeptPart;
 use crate::import::container::duration_text;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::places::assumes_zones;

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::conversion::{Conversion, Misfit};
-use crate::blueprint::block::KeptPart;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
+use crate::blueprint::raw::block::KeptPart;
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::strip_defaults::{insert_nonempty, remove_nulls, take_map};

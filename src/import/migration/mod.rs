@@ -24,7 +24,7 @@ use super::objects::NamespaceObjects;
 use super::writing::CommentedYaml;
 use crate::blueprint::ItemRef;
 use crate::blueprint::credential::is_placeholder;
-use crate::blueprint::declared_stores::RunBy;
+use crate::blueprint::raw::declared_stores::RunBy;
 use crate::blueprint::region_names::UNNAMED_REGION;
 use crate::kubernetes::tree::ObjectTree;
 use clients::{SourceClient, find_clients};

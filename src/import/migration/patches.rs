@@ -11,8 +11,8 @@ use super::connections::{PartInVariable, SourceConnection, names_database_addres
 use super::server::POOLER_WORDS;
 use super::variables::ContainerInputs;
 use crate::blueprint::ItemRef;
-use crate::blueprint::block::KeptPart;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::secrets::find_in_text;
 use crate::knowledge::hosts::find_hosts;
 use crate::knowledge::keys::{has_word, mentions_store};

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::variables::{ContainerInputs, KeyInSecret, ReadValue, read_containers};
-use crate::blueprint::declared_stores::RunBy;
+use crate::blueprint::raw::declared_stores::RunBy;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::{NamespaceObjects, str_or_empty};
 use crate::import::stores::charts::server::StoreServer;

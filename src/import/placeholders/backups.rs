@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::fields::{UnknownField, find_unknown_fields};
-use crate::blueprint::declared_stores::DeclaredBackup;
+use crate::blueprint::raw::declared_stores::DeclaredBackup;
 use crate::document::Path;
 use crate::import::draft::Draft;
 use crate::import::kinds::{group_and_kind, is_listed_store, is_operated};

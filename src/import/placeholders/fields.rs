@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::blueprint::unknown_settings::UnknownSetting;
+use crate::blueprint::raw::unknown_settings::UnknownSetting;
 use crate::document::Path;
 use crate::import::origins::Origin;
 use crate::knowledge::image::image_program;

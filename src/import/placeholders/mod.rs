@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::draft::Draft;
 use super::objects::NamespaceObjects;
 use super::origins::{Origin, Origins};
-use crate::blueprint::unknown_settings::{UnknownSetting, UnknownSettings};
+use crate::blueprint::raw::unknown_settings::{UnknownSetting, UnknownSettings};
 use crate::document::Path;
 use crate::kubernetes::tree::ObjectTree;
 use crate::path;

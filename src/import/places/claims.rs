@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::drivers::find_copies;
 use super::zones::{node_zone, volume_zones};
-use crate::blueprint::volume_claims::{VolumeAccess, VolumeClaim, VolumeScope};
+use crate::blueprint::raw::volume_claims::{VolumeAccess, VolumeClaim, VolumeScope};
 use crate::import::objects::{NamespaceObjects, str_or_empty};
 use crate::import::volume_copies::VolumeCopies;
 use crate::knowledge::catalog::rows::CopyDomain;

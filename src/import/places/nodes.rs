@@ -6,10 +6,10 @@ use serde_json::Value;
 
 use super::pods::ready_condition;
 use super::zones::{is_place_name, node_zone};
-use crate::blueprint::cluster_nodes::{NodeRoom, ObservedNode};
 use crate::blueprint::names;
-use crate::blueprint::pod_place::PodPlace;
 use crate::blueprint::raw::Fields;
+use crate::blueprint::raw::cluster_nodes::{NodeRoom, ObservedNode};
+use crate::blueprint::raw::pod_place::PodPlace;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::kubernetes::node_selection::{NodeSelection, REQUIRED};
 use crate::kubernetes::requests::{pod_amount, quantity};

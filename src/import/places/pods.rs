@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::zones::{is_place_name, node_zone};
-use crate::blueprint::pod_place::PodPlace;
+use crate::blueprint::raw::pod_place::PodPlace;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::kubernetes::selector::selects_labels;
 

@@ -1,10 +1,10 @@
 //! Turns the settings that operators and providers share into an entry of `stores`.
 
 use super::vendors::{vendor_field, vendor_fields};
-use crate::blueprint::declared_stores::{
+use crate::blueprint::postgres_settings::parse_bool;
+use crate::blueprint::raw::declared_stores::{
     DeclaredStore, FailoverMode, ReplicationMode, RunBy, SpreadRule, StoreSpread, spread_rule,
 };
-use crate::blueprint::postgres_settings::parse_bool;
 use crate::blueprint::units::Duration;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::origins::Origin;

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::blueprint::volume_claims::own_claim_name;
+use crate::blueprint::raw::volume_claims::own_claim_name;
 use crate::import::objects::NamespaceObjects;
 use crate::import::workload::ImportedWorkload;
 

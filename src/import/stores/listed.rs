@@ -7,10 +7,10 @@ use serde_json::Value;
 use super::conversion::{MAX_COUNT, StoreConversion, replication_mode};
 use super::operated::{count_ready, place_in_pinned_zone, set_volume};
 use super::pod_groups::LabelledItems;
-use crate::blueprint::declared_stores::{
+use crate::blueprint::raw::Name;
+use crate::blueprint::raw::declared_stores::{
     FailoverMode, HelperRole, MemberVolume, ReplicationMode, StoreHelper, StoreSpread,
 };
-use crate::blueprint::raw::Name;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::NamespaceObjects;
 use crate::import::origins::Origin;

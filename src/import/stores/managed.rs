@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::conversion::{StoreConversion, resource_origin, whole_days};
 use super::mentions::find_mentioned;
 use super::vendors::vendor_field;
-use crate::blueprint::declared_stores::{
+use crate::blueprint::raw::Name;
+use crate::blueprint::raw::declared_stores::{
     DeclaredBackup, DeclaredStore, FailoverMode, MemberVolume, ReplicationMode, SpreadRule, StoreStandby,
 };
-use crate::blueprint::pod_place::PodPlace;
-use crate::blueprint::raw::Name;
+use crate::blueprint::raw::pod_place::PodPlace;
 use crate::blueprint::units::Duration;
 use crate::document::Span;
 use crate::import::draft::{Draft, ImportedStore};

@@ -1,8 +1,8 @@
 //! Finds where an object store keeps the backups that it receives.
 
-use crate::blueprint::declared_stores::DeclaredBackup;
+use crate::blueprint::raw::declared_stores::DeclaredBackup;
+use crate::blueprint::raw::volume_claims::own_claim_name;
 use crate::blueprint::region_names::is_signing_region;
-use crate::blueprint::volume_claims::own_claim_name;
 use crate::document::url::UrlParts;
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty};

@@ -14,10 +14,10 @@ use super::operated_placement::{
 use super::operated_settings::read_settings;
 use super::pod_groups::{LabelledItems, is_primary};
 use super::vendors::vendor_field;
-use crate::blueprint::declared_stores::{MemberVolume, SpreadRule};
-use crate::blueprint::pod_place::PodPlace;
+use crate::blueprint::raw::declared_stores::{MemberVolume, SpreadRule};
+use crate::blueprint::raw::pod_place::PodPlace;
+use crate::blueprint::raw::volume_claims::VolumeScope;
 use crate::blueprint::units::Duration;
-use crate::blueprint::volume_claims::VolumeScope;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::places::{cluster_zones, count_hosts_by_zone, describe_claim, is_place_name, is_ready, pod_place};

@@ -1,6 +1,6 @@
 //! Reads the directives that mean the same for every Redis, whether an operator or a plain workload runs it.
 
-use crate::blueprint::declared_stores::DeclaredStore;
+use crate::blueprint::raw::declared_stores::DeclaredStore;
 use crate::blueprint::units::Duration;
 use crate::scan::redis_values::expected_value;
 

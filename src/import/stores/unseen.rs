@@ -6,9 +6,9 @@ use serde_json::Value;
 
 use super::backups::find_claims;
 use super::managed::unread_backups;
-use crate::blueprint::declared_stores::{DeclaredStore, MemberVolume, ReplicationMode};
 use crate::blueprint::raw::Name;
-use crate::blueprint::volume_claims::own_claim_name;
+use crate::blueprint::raw::declared_stores::{DeclaredStore, MemberVolume, ReplicationMode};
+use crate::blueprint::raw::volume_claims::own_claim_name;
 use crate::import::controllers::PodControllers;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::kinds::{is_listed_store, is_operated};

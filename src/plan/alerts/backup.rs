@@ -129,7 +129,7 @@ impl ArchiveBudget {
 fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> AlertRule {
     let name = &cluster.spec.name;
     let window = cluster.context.rate_window();
-    let timeout = backup.archive_timeout;
+    let timeout = backup.archive_timeout();
     let failed = cluster.exporter.metric("pg_stat_archiver_failed_count");
     // A segment is at most archiveTimeout old when its first attempt fails; the longest hold that keeps the sum below
     // the RPO.
@@ -204,12 +204,12 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
     let last = cluster.exporter.metric("pg_stat_archiver_last_archive_age");
     let replica = cluster.exporter.metric("pg_replication_is_replica");
     // Well above the interval of checkpoints (5 min), and above three timeouts.
-    let derived = Duration::from_secs((backup.archive_timeout.secs() * 3).max(600));
+    let derived = Duration::from_secs((backup.archive_timeout().secs() * 3).max(600));
     let limit = cluster.context.time_threshold("PostgresArchiveStopped", derived);
     // A busy primary archives each segment as it fills, so a tighter limit can protect the RPO.
     let ArchiveBudget { rpo, max_stall } = ArchiveBudget::new(cluster, hold);
     let busy = max_stall.filter(|max_stall| {
-        max_stall.millis() > backup.archive_timeout.millis() && max_stall.millis() < limit.millis()
+        max_stall.millis() > backup.archive_timeout().millis() && max_stall.millis() < limit.millis()
     });
     let age = format!("max({last} and on (instance) {replica} == 0)");
     let mut expr = format!(
@@ -235,7 +235,7 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
     ));
     let idle = format!(
         "max(3 x archiveTimeout {:#}, 10 min) for a primary that has completed a segment since",
-        backup.archive_timeout
+        backup.archive_timeout()
     );
     let why = match (busy, rpo) {
         (Some(max_stall), Some(rpo)) => {

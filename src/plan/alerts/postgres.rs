@@ -82,10 +82,10 @@ impl<'a> MonitoredPatroni<'a> {
     pub(crate) fn sync_standbys(&self) -> Option<(&'static str, u64)> {
         let spec = &self.spec.spec;
         // A standby cluster ignores synchronous_mode (F-PT-17) until it is promoted.
-        if !spec.replication.is_synchronous() || self.members < 2 {
+        if !spec.replication().is_synchronous() || self.members < 2 {
             return None;
         }
-        let metric = if spec.replication == Replication::Quorum {
+        let metric = if spec.replication() == Replication::Quorum {
             "patroni_quorum_standby"
         } else {
             "patroni_sync_standby"
@@ -253,7 +253,7 @@ fn sync_standby_alert(cluster: &MonitoredPatroni<'_>) -> Option<AlertRule> {
         cluster.sum_by_scope(metric),
         cluster.patroni.metric(metric)
     );
-    let consequence = match spec.replication {
+    let consequence = match spec.replication() {
         Replication::SynchronousStrict => "Writes are blocked: every commit waits until a standby is back (X-PT-12).",
         Replication::Quorum => {
             "Commits wait for a smaller quorum than declared. The protection against data loss is weaker or gone \

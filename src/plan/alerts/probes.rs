@@ -86,7 +86,7 @@ fn public_hosts(context: &AlertContext<'_>) -> BTreeMap<String, ProbeEndpoint> {
             hosts.insert(
                 host,
                 ProbeEndpoint {
-                    path: health.path.to_string(),
+                    path: health.path().to_string(),
                     encrypted,
                     port: health.port,
                 },

@@ -97,7 +97,7 @@ pub(crate) fn redis_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<S
                 Err(remark) => remarks.push(remark),
             }
         }
-        if spec.spec.replicas_per_shard > 0 {
+        if spec.spec.replicas_per_shard() > 0 {
             alerts.extend(replica_alerts(&cluster));
         }
         alerts.push(memory_alert(&cluster));
@@ -359,7 +359,7 @@ pub(crate) fn allowed_lag(context: &AlertContext<'_>) -> Duration {
 
 fn replica_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
     let name = cluster.name();
-    let wanted = cluster.spec.spec.replicas_per_shard;
+    let wanted = cluster.spec.spec.replicas_per_shard();
     let connected = cluster.scope.metric("redis_connected_slaves");
     let primary = cluster.scope.select("redis_instance_info", &["role=\"master\""]);
     let link = cluster.scope.metric("redis_master_link_up");
@@ -462,7 +462,7 @@ fn memory_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
     };
     // A cache that may evict any key is meant to be full. Only the buffers that eviction ignores take it further.
     let evicts_any_key = matches!(cluster.spec.eviction, Eviction::AllkeysLru | Eviction::AllkeysLfu);
-    let stays_full = evicts_any_key && cluster.spec.spec.usage == Usage::Cache;
+    let stays_full = evicts_any_key && cluster.spec.spec.usage() == Usage::Cache;
     let percent: u32 = if stays_full { 120 } else { 90 };
     let state = if stays_full {
         "exceeds its memory"
@@ -495,10 +495,10 @@ fn memory_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
 fn persistence_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
     let spec = &cluster.spec.spec;
     let mut failing = Vec::new();
-    if !spec.persistence.snapshots.is_empty() {
+    if !spec.persistence().snapshots.is_empty() {
         failing.push("redis_rdb_last_bgsave_status");
     }
-    if spec.persistence.append_fsync != AppendFsync::Never {
+    if spec.persistence().append_fsync != AppendFsync::Never {
         failing.push("redis_aof_last_write_status");
     }
     let Some(first) = failing.first() else {
@@ -508,7 +508,7 @@ fn persistence_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
         .iter()
         .map(|metric| format!("{} == 0", cluster.scope.metric(metric)))
         .collect();
-    let severity = if spec.usage == Usage::Cache {
+    let severity = if spec.usage() == Usage::Cache {
         Severity::Warning
     } else {
         Severity::Critical

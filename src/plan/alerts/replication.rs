@@ -289,7 +289,7 @@ const LAG_HOLD: Duration = Duration::from_secs(60);
 /// The severity and threshold of `ReplicationLag`, and the reason for the derived threshold.
 pub(crate) fn allowed_lag(cluster: &MonitoredPatroni<'_>) -> (Severity, Duration, String) {
     // With synchronous commits, replay lag loses no data. It only lengthens a failover.
-    let waits = cluster.role == PostgresRole::Primary && cluster.spec.spec.replication.is_synchronous();
+    let waits = cluster.role == PostgresRole::Primary && cluster.spec.spec.replication().is_synchronous();
     let (severity, derived, why) = if waits {
         let why = "30 s, which would be added to a failover; commits wait for a synchronous standby, so the RPO is \
                    not affected";

@@ -82,7 +82,7 @@ pub(crate) fn all_exports(blueprint: &Blueprint) -> Vec<ScheduledExport<'_>> {
 /// The major version of PostgreSQL that can dump every database.
 pub(crate) fn dump_version(exports: &[ScheduledExport<'_>]) -> u32 {
     let versions = exports.iter().filter_map(|export| match export.subject {
-        ExportSubject::Database(cluster, _) => Some(cluster.spec.version),
+        ExportSubject::Database(cluster, _) => Some(cluster.spec.version()),
         _ => None,
     });
     versions.max().unwrap_or(17)
@@ -99,7 +99,7 @@ fn dump_exports(blueprint: &Blueprint) -> impl Iterator<Item = ScheduledExport<'
             subject: ExportSubject::Database(cluster, backup),
             to: &backup.to,
             schedule: &backup.full,
-            retention: backup.retention,
+            retention: backup.retention(),
             reads: vec![(secret_ref(&names::postgres(name), "dump-url"), holds)],
         })
     })

@@ -130,7 +130,7 @@ fn check_dump(at: &Path, cluster: &Postgres, backup: &PostgresBackup) -> Vec<Dia
     let written = [
         ("differential", backup.differential.is_some()),
         ("incremental", backup.incremental.is_some()),
-        ("archiveTimeout", backup.archive_timeout.secs() != 60),
+        ("archiveTimeout", backup.archive_timeout().secs() != 60),
         ("generation", backup.generation > 0),
         ("restoreGeneration", backup.restore_generation.is_some()),
         ("from", backup.from.is_some()),

@@ -72,7 +72,7 @@ pub(crate) fn gcs_buckets(blueprint: &Blueprint) -> Vec<GcsBucket<'_>> {
     let own = spec
         .backup
         .iter()
-        .filter(|(name, _)| !blueprint.extensions().destination(name.as_str()).is_in_other_account());
+        .filter(|(_, destination)| !destination.is_in_other_account());
     let of_backups = own
         .filter(|(_, config)| config.kind == raw::DestinationKind::Gcs)
         .filter_map(|(name, config)| {

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 
 use super::owners::{HostOwners, plain_need};
 use super::written::{BlueprintSetting, BlueprintSettings};
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::resolve::external::looks_private;
 use crate::blueprint::{Blueprint, ItemRef, Need, Region, Service, names, raw};
 use crate::document::Path;

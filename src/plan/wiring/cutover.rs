@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::files::{ADDRESS, find_mounts, part_in_file};
 use super::owners::HostOwners;
 use super::written::{BlueprintSetting, BlueprintSettings};
-use crate::blueprint::migration::MigrationSource;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, Service, names};
 use crate::document::Path;
 use crate::knowledge::database_names::database_names;

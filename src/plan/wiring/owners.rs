@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::blueprint::cluster_spec::CnpgBlock;
-use crate::blueprint::migration::MigrationSource;
+use crate::blueprint::raw::cluster_spec::CnpgBlock;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, PostgresRuntime, names, raw};
 use crate::knowledge::hosts::{HostMention, local_service, name_stems};
 use crate::knowledge::keys::EngineHint;

@@ -182,7 +182,7 @@ fn creation_steps(
         .with_estimate(creation_time(builder, &new_stores));
 
     for store in new_stores {
-        let needs_its_data = matches!(store.spec.usage, Usage::Sessions | Usage::Queue);
+        let needs_its_data = matches!(store.spec.usage(), Usage::Sessions | Usage::Queue);
         if needs_its_data && buckets::memorystore_export(blueprint, store).is_some() {
             // No check can tell whether the export has been imported, so the step waits for an approval. A later
             // import would overwrite what clients have written.

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::callers::DatabaseCallers;
-use crate::blueprint::cluster_spec::KeptGroup;
-use crate::blueprint::migration::MigrationSource;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::blueprint::{Blueprint, ItemRef, Postgres, Service};
 use crate::plan::calls::needs_with_fallbacks;
 use crate::plan::migration::list_source_entries;

@@ -2,8 +2,8 @@
 
 use super::runs_store;
 use crate::assess::{Estimate, region as times};
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw::CrossRegionMode;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::plan::RegionPlan;
 use crate::procedure::builder::ProcedureBuilder;
 use crate::procedure::call::{Expect, StepCheck};

@@ -56,7 +56,7 @@ pub(crate) fn promote_region(edit: &mut StageEditor<'_>, to: &Region) {
 /// That happens if `--to` names another region, or if the listed one lacks a database.
 pub(crate) fn prefer_promoted_region(edit: &mut StageEditor<'_>, lost: &Region, promoted: &Region) {
     let blueprint = edit.blueprint;
-    let listed = blueprint.extensions().failover_to(&lost.name);
+    let listed = blueprint.spec.failover_to(&lost.name);
     let serves = |name: &&String| blueprint.region(name).is_some_and(|it| it.spec.can_serve());
     // The promoted region serves afterwards, whatever it does now.
     let is_next = |name: &&String| **name == promoted.name || serves(name);
@@ -75,7 +75,7 @@ pub(crate) fn prefer_promoted_region(edit: &mut StageEditor<'_>, lost: &Region, 
 /// Marks a region as lost.
 pub(crate) fn mark_lost(edit: &mut StageEditor<'_>, lost: &Region) {
     let at = format!("regions.{}", lost.name);
-    let heir = if edit.blueprint.extensions().failover_to(&lost.name).is_empty() {
+    let heir = if edit.blueprint.spec.failover_to(&lost.name).is_empty() {
         "the primary region"
     } else {
         "the first serving region in its `failoverTo`"
@@ -192,8 +192,8 @@ fn set_zones(edit: &mut StageEditor<'_>, change: RegionMove<'_>, new: &NewRegion
     }
 
     // A single site implies `zoneLabels: false` only while it lists no zone, and the new region now lists one.
-    let extensions = edit.blueprint.extensions();
-    if !extensions.has_zone_labels(&change.from.name) || !extensions.has_zone_labels(&new.name) {
+    let spec = &edit.blueprint.spec;
+    if !spec.has_zone_labels(&change.from.name) || !spec.has_zone_labels(&new.name) {
         edit.set(&path("zoneLabels"), false);
     }
     for field in ["zoneLabels", "singleSite"] {

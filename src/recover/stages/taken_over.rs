@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::edit::StageEditor;
 use crate::blueprint::Postgres;
 use crate::blueprint::cloudnative::SKIP_ARCHIVE_CHECK;
-use crate::blueprint::cluster_spec::{CnpgBlock, KeptGroup, unbind_volumes};
+use crate::blueprint::raw::cluster_spec::{CnpgBlock, KeptGroup, unbind_volumes};
 
 /// The fields of a bootstrap method that the operator still reads after the first start.
 const LOGIN_FIELDS: [&str; 3] = ["database", "owner", "secret"];

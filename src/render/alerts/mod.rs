@@ -253,7 +253,7 @@ fn render_global(blueprint: &Blueprint, monitoring: &Monitoring, topic: &Topic, 
         render_topic(&common, topic, topic.rule_groups(&common), jobs);
     }
     let origins = vec![path!["operations"], path!["monitoring"]];
-    if !blueprint.has_existing_alertmanager() {
+    if !blueprint.spec.has_existing_alertmanager() {
         let config = alertmanager::build_config(blueprint, monitoring);
         jobs.push(
             File {

@@ -110,7 +110,7 @@ pub(crate) fn build_page(blueprint: &Blueprint, monitoring: &Monitoring, topics:
         interval: monitoring.interval.to_string(),
         operator: monitoring.prometheus.flavour == crate::blueprint::raw::Flavour::Operator,
         federated: !monitoring.prometheus.endpoints.is_empty(),
-        existing_alertmanager: blueprint.has_existing_alertmanager(),
+        existing_alertmanager: blueprint.spec.has_existing_alertmanager(),
         topics: views,
         remarks: remarks.into_iter().map(remark).collect(),
         blackbox: monitoring.exporters.blackbox.clone(),

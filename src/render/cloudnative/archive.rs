@@ -30,7 +30,7 @@ pub(super) fn build_context(site: &CnpgSite<'_>) -> Option<Archive> {
         .region
         .filter(|_| store.kind == DestinationKind::S3);
     Some(Archive {
-        retention: format!("{}d", backup.retention.secs().div_ceil(86_400).max(1)),
+        retention: format!("{}d", backup.retention().secs().div_ceil(86_400).max(1)),
         place: store_config(site, store),
         aws_region: region.map(str::to_owned),
         omits_checksums: archives::omits_checksums(store),

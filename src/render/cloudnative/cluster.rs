@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{CnpgSite, archive};
 use crate::blueprint::cloudnative::{OPERATOR_ARCHIVE_TIMEOUT, REPLICATION, RESTORE_SOURCE};
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{self, Replication};
 use crate::blueprint::units::Bytes;
 use crate::blueprint::{Postgres, fence, names};
@@ -164,15 +164,15 @@ fn postgres_parameters(site: &CnpgSite<'_>) -> BTreeMap<String, String> {
             Bytes::new((slots.mebibytes() / 2) << 20).postgres(),
         );
     }
-    if has_defaults && spec.version < 14 {
+    if has_defaults && spec.version() < 14 {
         all.insert("password_encryption".to_owned(), "scram-sha-256".to_owned());
     }
     if let Some(backup) = &spec.backup
-        && (has_defaults || backup.archive_timeout != OPERATOR_ARCHIVE_TIMEOUT)
+        && (has_defaults || backup.archive_timeout() != OPERATOR_ARCHIVE_TIMEOUT)
     {
         all.insert(
             "archive_timeout".to_owned(),
-            format!("{}s", backup.archive_timeout.secs()),
+            format!("{}s", backup.archive_timeout().secs()),
         );
     }
     all.extend(
@@ -219,9 +219,9 @@ pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
         spread: (members > zones && has_zones)
             .then(|| json!([stores::zone_share(members, zones, &cluster.operator_selector(false))])),
         switchover_delay: site.merged.switchover_delay(),
-        synchronous: spec.replication.is_synchronous().then(|| Synchronous {
+        synchronous: spec.replication().is_synchronous().then(|| Synchronous {
             number: spec.synchronous_nodes,
-            strict: spec.replication == Replication::SynchronousStrict,
+            strict: spec.replication() == Replication::SynchronousStrict,
             quorum: site.merged.has_failover_quorum(),
         }),
         pg_hba,
@@ -247,7 +247,7 @@ pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
 /// Whether hagen sets anything in `spec.postgresql`. Under `keep: [settings]`, it may not.
 pub(super) fn has_server_settings(site: &CnpgSite<'_>) -> bool {
     let spec = &site.cluster.spec;
-    let is_synchronous = spec.replication.is_synchronous() && !site.merged.keeps_replication();
+    let is_synchronous = spec.replication().is_synchronous() && !site.merged.keeps_replication();
     is_synchronous || spec.tls.is_some() || !postgres_parameters(site).is_empty()
 }
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::patches::pod_placement;
 use super::{CnpgSite, kept};
 use crate::blueprint::cloudnative::STATUS_PORT;
-use crate::blueprint::cluster_spec::{KeptGroup, unbind_volumes};
+use crate::blueprint::raw::cluster_spec::{KeptGroup, unbind_volumes};
 use crate::plan::Traffic;
 use crate::render::Jobs;
 use crate::render::kubernetes::{common, flows};
@@ -104,7 +104,7 @@ pub(super) fn patch_test_restore(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
 
 /// A copy needs the volumes, extensions and environment of the original to replay its WAL.
 fn patch_copy(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>, own_fields: &[&str]) {
-    let Some(block) = site.blueprint.extensions().cnpg_block(&site.cluster.name) else {
+    let Some(block) = site.cluster.spec.kubernetes.as_ref() else {
         return;
     };
     kept::omit_instance_defaults(site, jobs);

@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::CnpgSite;
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::kubernetes::tree::ObjectTree;
 
 /// Every field is false or empty for a Cluster without a `kubernetes` block.

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::{CnpgSite, cluster};
 use crate::blueprint::cloudnative::ARCHIVE_CREDENTIALS;
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::knowledge::quantities::kubernetes_quantity;
 use crate::kubernetes::tree::ObjectTree;
 use crate::render::Jobs;

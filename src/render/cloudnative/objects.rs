@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use super::{CnpgSite, archive, cluster, monitors, source};
 use crate::blueprint::cloudnative::{self, CLUSTER_LABEL, POOL_LABEL, ROLE_LABEL};
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::raw;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::units::Duration;
 use crate::path;
 use crate::plan::Kind;

@@ -3,8 +3,8 @@
 use serde_json::{Map, Value, json};
 
 use super::{CnpgSite, kept, monitors};
-use crate::blueprint::cluster_spec::BackupObject;
 use crate::blueprint::raw::Fields;
+use crate::blueprint::raw::cluster_spec::BackupObject;
 use crate::render::Jobs;
 
 const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
@@ -12,7 +12,7 @@ const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 const PROTECTIVE_OPTIONS: [&str; 2] = ["Prune", "Delete"];
 
 pub(super) fn patch_cluster(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
-    let Some(block) = site.blueprint.extensions().cnpg_block(&site.cluster.name) else {
+    let Some(block) = site.cluster.spec.kubernetes.as_ref() else {
         return;
     };
     kept::omit_cluster_defaults(site, jobs);

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::CnpgSite;
 use crate::blueprint::cloudnative::CLUSTER_LABEL;
-use crate::blueprint::cluster_spec::KeptGroup;
-use crate::blueprint::migration::MigrationSource;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::blueprint::{ItemRef, Postgres, names};
 use crate::plan::calls::find_callers;
 use crate::plan::migration::{isolated_source, to_source};

@@ -166,7 +166,7 @@ fn job_env(cluster: &Postgres) -> Value {
 fn script_context<'a>(site: &CnpgSite<'a>, backup: &raw::PostgresBackup) -> TestRestoreScript<'a> {
     let blueprint = site.blueprint;
     let cluster = site.cluster;
-    let retention = backup.retention.secs();
+    let retention = backup.retention().secs();
     let gateway = blueprint
         .spec
         .prometheus()
@@ -184,9 +184,9 @@ fn script_context<'a>(site: &CnpgSite<'a>, backup: &raw::PostgresBackup) -> Test
         server: cluster.writer_service(),
         archive: site.merged.server_name(&site.region.name),
         copy: cluster.verified_object(),
-        version: cluster.spec.version,
+        version: cluster.spec.version(),
         window: retention - DEADLINE.min(retention / 2),
-        archive_wait: backup.archive_timeout.secs() + UPLOAD,
+        archive_wait: backup.archive_timeout().secs() + UPLOAD,
         constant: format!("restore/postgres.{}", cluster.name),
         push: gateway.map(|gateway| names::push_url(gateway, "postgres-backup", &blueprint.namespace, &cluster.name)),
         metric_restore: names::METRIC_RESTORE,

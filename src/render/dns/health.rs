@@ -285,7 +285,7 @@ fn region_endpoint(record: &Record, host: String) -> CheckEndpoint {
         protocol,
         host,
         port: health.port.unwrap_or(port),
-        path: health.path.to_string(),
+        path: health.path().to_string(),
         interval: health.interval.secs(),
         failures: health.failures,
         inverted: false,

@@ -18,8 +18,8 @@ fn target_detection_time(blueprint: &Blueprint) -> (u64, u64, &'static str) {
         .iter()
         .all(|region| region.spec.provider == Provider::Aws);
     // hagen configures the Gateway's and the ALB controller's balancers: interval 10 s, 2 failures, timeout 5 s.
-    let is_configured =
-        edge.ingress == Ingress::Alb || (edge.ingress == Ingress::GatewayApi && blueprint.owns_istio_gateway());
+    let is_configured = edge.ingress() == Ingress::Alb
+        || (edge.ingress() == Ingress::GatewayApi && blueprint.spec.edge.owns_istio_gateway());
     if aws && is_configured {
         return (
             10,

@@ -160,7 +160,7 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
             .spec
             .prometheus()
             .is_some_and(|m| m.prometheus.flavour == raw::Flavour::Operator),
-        existing_alertmanager: blueprint.has_existing_alertmanager(),
+        existing_alertmanager: blueprint.spec.has_existing_alertmanager(),
         directories: directory_rows(jobs, renderer.selection.omitted),
         terraform: root_modules(plan, jobs),
         regions,

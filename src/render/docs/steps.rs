@@ -358,7 +358,7 @@ fn unreplicated_redis(blueprint: &Blueprint, primary: &Region, standby: &Region,
         .redis
         .iter()
         .filter(runs_in_both)
-        .filter(|redis| redis.spec.usage == usage && !redis.spec.is_replicated())
+        .filter(|redis| redis.spec.usage() == usage && !redis.spec.is_replicated())
         .map(|redis| redis.name.clone())
         .collect()
 }

@@ -134,7 +134,7 @@ impl<'a> ExportScript<'a> {
         let own = match export.subject {
             ExportSubject::Database(cluster, backup) => ExportSource::Database {
                 url: reads.next().unwrap_or_default(),
-                version: cluster.spec.version,
+                version: cluster.spec.version(),
                 supabase: is_at_supabase(cluster),
                 shared: if is_at_supabase(cluster) { SHARED } else { "" },
                 omitted: if is_at_supabase(cluster) { OMITTED } else { "" },

@@ -43,7 +43,7 @@ pub(super) fn render_files(blueprint: &Blueprint, export: &ScheduledExport<'_>, 
             runner: "${{ vars.HAGEN_RUNNER || 'ubuntu-24.04' }}",
             minutes: DEADLINE.secs() / 60,
             postgres: if let ExportSubject::Database(cluster, _) = export.subject {
-                Some(cluster.spec.version)
+                Some(cluster.spec.version())
             } else {
                 None
             },

@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 
 use super::block_pod::PodMerge;
 use super::common::drop_empty;
-use crate::blueprint::block::KeptPart;
-use crate::blueprint::block::layers::merge_value;
+use crate::blueprint::block_layers::merge_value;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::{Blueprint, Region, names};
 use crate::kubernetes::tree::array_or_empty;
 use crate::render::manifest::{Manifest, split_documents};

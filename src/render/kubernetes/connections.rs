@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::common::ObjectLabels;
 use super::composed::{self, ComposedSecret};
 use super::variables;
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Need, Region, Service, names, raw};
 use crate::kubernetes::tree::str_or_empty;

@@ -40,7 +40,7 @@ const GOOGLE_LB_RANGES: [&str; 4] = [
 /// Whether the proxies of the Gateway run in the namespace of the system.
 fn has_local_proxies(blueprint: &Blueprint) -> bool {
     let edge = &blueprint.spec.edge;
-    edge.ingress == raw::Ingress::GatewayApi && edge.gateway.is_istio() && edge.namespace.is_none()
+    edge.ingress() == raw::Ingress::GatewayApi && edge.gateway.is_istio() && edge.namespace.is_none()
 }
 
 /// Whether a load balancer of AWS sends to pods of this namespace themselves. It takes minutes to know a new one
@@ -48,14 +48,14 @@ fn has_local_proxies(blueprint: &Blueprint) -> bool {
 /// the target group (F-LB-09).
 pub(super) fn needs_readiness_gate(blueprint: &Blueprint, region: &Region) -> bool {
     let edge = &blueprint.spec.edge;
-    match edge.ingress {
+    match edge.ingress() {
         raw::Ingress::Alb => true,
         raw::Ingress::GatewayApi => {
             region.spec.provider == raw::Provider::Aws
-                && blueprint.owns_istio_gateway()
+                && blueprint.spec.edge.owns_istio_gateway()
                 && !public_services(blueprint).is_empty()
         }
-        raw::Ingress::Nginx | raw::Ingress::None | raw::Ingress::GoogleGlobal => false,
+        raw::Ingress::Nginx | raw::Ingress::Plain | raw::Ingress::None | raw::Ingress::GoogleGlobal => false,
     }
 }
 
@@ -73,7 +73,7 @@ fn proxy_drain_time(region: &Region) -> Duration {
 pub(super) fn ingress_peers(blueprint: &Blueprint) -> (&'static str, Vec<Value>) {
     let edge = &blueprint.spec.edge;
     // Google's classes have no proxies in any namespace, whichever is named.
-    let by_google = edge.ingress == raw::Ingress::GatewayApi && edge.gateway.is_google();
+    let by_google = edge.ingress() == raw::Ingress::GatewayApi && edge.gateway.is_google();
     if let Some(namespace) = edge.namespace.as_ref().filter(|_| !by_google) {
         return ("the edge", vec![common::namespace_peer(namespace.as_str())]);
     }
@@ -83,7 +83,7 @@ pub(super) fn ingress_peers(blueprint: &Blueprint) -> (&'static str, Vec<Value>)
             .map(|cidr| serde_json::json!({"ipBlock": {"cidr": cidr}}))
             .collect()
     };
-    match edge.ingress {
+    match edge.ingress() {
         raw::Ingress::GatewayApi if by_google => {
             let mut all = GOOGLE_LB_RANGES.to_vec();
             if edge.gateway.has_proxy_subnet() {
@@ -101,7 +101,9 @@ pub(super) fn ingress_peers(blueprint: &Blueprint) -> (&'static str, Vec<Value>)
             "the proxies of the Gateway",
             vec![common::pod_peer(&mesh::proxy_selector(edge.gateway.name.as_str()))],
         ),
-        raw::Ingress::Nginx => ("the ingress controller", vec![common::namespace_peer(NGINX_NAMESPACE)]),
+        raw::Ingress::Nginx | raw::Ingress::Plain => {
+            ("the ingress controller", vec![common::namespace_peer(NGINX_NAMESPACE)])
+        }
         // The balancer sends to the pods from its own addresses in the network of the cluster.
         raw::Ingress::Alb => ("the load balancer", ranges(&common::PRIVATE_IPV4[..4])),
         raw::Ingress::None | raw::Ingress::GoogleGlobal => ("no edge", Vec::new()),
@@ -126,18 +128,18 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     let mut origins = vec![path!["edge"]];
     origins.extend(public.iter().map(|p| path!["services", &p.service.name, "route"]));
     let file = |template| ("20-edge".to_owned(), template);
-    let added = &blueprint.extensions().edge;
-    match blueprint.spec.edge.ingress {
-        raw::Ingress::GatewayApi if added.shares_gateway() => {
+    let settings = &blueprint.spec.edge;
+    match settings.ingress() {
+        raw::Ingress::GatewayApi if settings.shares_gateway() => {
             let context = SharedGatewayContext {
                 edge: edge_context(blueprint, region, &public),
                 gateway: &blueprint.spec.edge.gateway.name,
-                gateway_namespace: added.gateway.namespace.as_ref(),
-                listener: added.gateway.listener.as_ref(),
+                gateway_namespace: settings.gateway.namespace.as_ref(),
+                listener: settings.gateway.listener.as_ref(),
             };
             push_manifest(jobs, region, file("kubernetes/routes.yaml.tera"), &context, origins);
         }
-        raw::Ingress::Nginx if added.is_plain => {
+        raw::Ingress::Plain => {
             let edge = edge_context(blueprint, region, &public);
             let context = IngressContext {
                 namespace: edge.namespace.clone(),
@@ -160,7 +162,7 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         }
         raw::Ingress::None | raw::Ingress::GoogleGlobal => {}
     }
-    if let Some(class) = &added.ingress_class {
+    if let Some(class) = &settings.ingress_class {
         jobs.patch(
             "Ingress",
             None,
@@ -168,7 +170,7 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         );
     }
     let has_routes = !matches!(
-        blueprint.spec.edge.ingress,
+        blueprint.spec.edge.ingress(),
         raw::Ingress::None | raw::Ingress::GoogleGlobal
     );
     if has_routes && public.iter().any(|p| p.service.block.is_some()) {
@@ -179,10 +181,10 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
 /// hagen's own annotations on each route, by service.
 pub(crate) fn route_annotations(blueprint: &Blueprint, region: &Region) -> BTreeMap<String, ObjectLabels> {
     let public = public_services(blueprint);
-    let context = match blueprint.spec.edge.ingress {
-        raw::Ingress::Nginx if !blueprint.extensions().edge.is_plain => nginx_context(blueprint, region, &public),
+    let context = match blueprint.spec.edge.ingress() {
+        raw::Ingress::Nginx => nginx_context(blueprint, region, &public),
         raw::Ingress::Alb => alb_context(blueprint, region, &public),
-        raw::Ingress::Nginx | raw::Ingress::GatewayApi | raw::Ingress::None | raw::Ingress::GoogleGlobal => {
+        raw::Ingress::Plain | raw::Ingress::GatewayApi | raw::Ingress::None | raw::Ingress::GoogleGlobal => {
             return BTreeMap::new();
         }
     };

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::blueprint::block::KeptPart;
 use crate::blueprint::raw::WorkloadKind;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::{Blueprint, Service};
 use crate::plan::calls;
 use crate::plan::wiring::connection_variables;

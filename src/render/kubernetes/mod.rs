@@ -87,7 +87,7 @@ mod tests {
             services.replace("IMAGE", &image)
         );
         let spec = serde_yaml::from_str(&text).unwrap();
-        crate::blueprint::resolve::resolve(spec, None).0.unwrap()
+        crate::blueprint::resolve::resolve(spec, None, &[]).0.unwrap()
     }
 
     fn render_texts(blueprint: &Blueprint) -> std::collections::BTreeMap<String, String> {

@@ -39,7 +39,7 @@ pub(super) fn mounts_and_volumes(service: &Service, settings: &ConnectionSetting
     let spec = &service.spec;
     let mut mounts = Vec::new();
     let mut volumes = Vec::new();
-    for (index, directory) in spec.security.writable.iter().enumerate() {
+    for (index, directory) in spec.security.writable().iter().enumerate() {
         let name = format!("writable-{index}");
         mounts.push(json!({"name": &name, "mountPath": directory.as_str()}));
         volumes.push(json!({"name": &name, "emptyDir": {"sizeLimit": WRITABLE_LIMIT}}));

@@ -9,7 +9,7 @@ use super::common::{self, ObjectLabels};
 use super::epoch_policy::GuardedNames;
 use super::file::push_manifest;
 use super::{edge, mesh};
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::{Blueprint, Region, names, raw};
 use crate::path;
 use crate::plan::{calls, workloads};

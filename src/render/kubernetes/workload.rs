@@ -9,7 +9,7 @@ use super::block_pod::PodMerge;
 use super::common::{self, ObjectIdentity, ObjectLabels, pre_stop};
 use super::connections::{ConnectionSettings, build_settings, secret_entry};
 use super::{mesh, mounts};
-use crate::blueprint::block::{KeptPart, PROBES};
+use crate::blueprint::raw::block::{KeptPart, PROBES};
 use crate::blueprint::service::{LIVENESS, PROBE_TIMEOUT, ProbeDefault, READINESS, STARTUP};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, Service, names, raw};
@@ -145,22 +145,11 @@ pub(super) fn deployment_context(
 
 /// The `securityContext` of the pod, and that of its container.
 fn security_contexts(service: &Service) -> (Value, Value) {
-    match service
-        .block
-        .as_ref()
-        .map(|block| &block.security)
-        .filter(|security| security.follows_image())
-    {
-        Some(security) => (
-            security
-                .run_as_user
-                .map_or(json!({}), |user| json!({"runAsUser": user})),
-            json!({}),
-        ),
-        None => (
-            common::pod_security(service.spec.security.run_as_user),
-            common::container_security(),
-        ),
+    let security = &service.spec.security;
+    match security.run_as_user() {
+        None => (json!({}), json!({})),
+        Some(user) if security.follows_image() => (json!({"runAsUser": user}), json!({})),
+        Some(user) => (common::pod_security(user), common::container_security()),
     }
 }
 

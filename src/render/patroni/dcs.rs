@@ -61,16 +61,16 @@ pub(crate) fn bootstrap_section(inputs: &DcsInputs<'_>) -> Value {
     // A member on another timeline is not a candidate.
     dcs.insert("check_timeline".into(), true.into());
     // All `synchronous_*` keys are always written, so that a change of the mode leaves no former value in effect.
-    match spec.replication {
+    match spec.replication() {
         Replication::Asynchronous => dcs.insert("synchronous_mode".into(), false.into()),
         Replication::Synchronous | Replication::SynchronousStrict => dcs.insert("synchronous_mode".into(), true.into()),
         Replication::Quorum => dcs.insert("synchronous_mode".into(), "quorum".into()),
     };
     dcs.insert(
         "synchronous_mode_strict".into(),
-        (spec.replication == Replication::SynchronousStrict).into(),
+        (spec.replication() == Replication::SynchronousStrict).into(),
     );
-    if spec.replication.is_synchronous() {
+    if spec.replication().is_synchronous() {
         dcs.insert("synchronous_node_count".into(), spec.synchronous_nodes.into());
     }
     if let Some(standby) = standby_cluster(inputs) {
@@ -184,7 +184,7 @@ pub(crate) fn server_parameters(inputs: &DcsInputs<'_>) -> Map<String, Value> {
     set("tcp_user_timeout", "30s".into());
     set("log_lock_waits", "on".into());
     set("log_checkpoints", "on".into());
-    if spec.version >= 14 {
+    if spec.version() >= 14 {
         // Ends a query whose client is gone.
         set("client_connection_check_interval", "10s".into());
     }
@@ -200,7 +200,10 @@ pub(crate) fn server_parameters(inputs: &DcsInputs<'_>) -> Map<String, Value> {
         if let Some(command) = &inputs.pgbackrest {
             set("archive_command", archive_command(command).into());
         }
-        set("archive_timeout", format!("{}s", backup.archive_timeout.secs()).into());
+        set(
+            "archive_timeout",
+            format!("{}s", backup.archive_timeout().secs()).into(),
+        );
     }
     for (name, value) in &spec.parameters {
         parameters.insert(name.to_string(), parameter_value(&value.0));

@@ -25,7 +25,7 @@ pub(crate) struct MinVersion {
 
 /// Patroni (F-PT-16).
 pub(crate) fn min_patroni(cluster: &Postgres) -> MinVersion {
-    let because = match cluster.spec.replication {
+    let because = match cluster.spec.replication() {
         Replication::Quorum => "older versions silently treat quorum as asynchronous replication",
         _ => "older versions lack terms and metrics that the runbooks and alerts use",
     };

@@ -107,7 +107,7 @@ pub(super) struct RedisRestoreScript {
 pub(super) fn restore_script(redis: &Redis, script: RedisScript) -> RedisRestoreScript {
     RedisRestoreScript {
         script,
-        append: redis.spec.persistence.append_fsync != AppendFsync::Never,
+        append: redis.spec.persistence().append_fsync != AppendFsync::Never,
     }
 }
 

@@ -354,7 +354,7 @@ fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout, nodes: &[Node]) ->
             .map(sentinel_row)
             .collect(),
         sentinel_unit: format!("{}.service", Program::Sentinel.unit(&redis.name)),
-        node_timeout: redis.spec.node_timeout.to_string(),
+        node_timeout: redis.spec.node_timeout().to_string(),
         failover_timeout: redis
             .spec
             .sentinel

@@ -268,7 +268,7 @@ fn roll_context<'a>(redis: &Redis, script: &'a PodScript, objects: &'a RedisObje
         rendered: &node.rendered,
     });
     let client = super::local_client(redis);
-    let appends = redis.spec.persistence.append_fsync != AppendFsync::Never;
+    let appends = redis.spec.persistence().append_fsync != AppendFsync::Never;
     RedisRollScript {
         script,
         revisions: revisions.collect(),
@@ -304,10 +304,10 @@ fn pod_script(site: &RedisSite<'_>, script: RedisScript) -> PodScript {
         scripts: SCRIPTS_DIR,
         context: site.region.spec.kube_context.clone(),
         namespace: site.blueprint.namespace.clone(),
-        sentinel_port: redis.spec.ports.sentinel,
+        sentinel_port: redis.spec.ports.sentinel(),
         handover_wait: HANDOVER_WAIT,
         // For ten timeouts, both a cluster and the sentinels still promote it (F-RD-23).
-        link_grace: (10 * redis.spec.node_timeout.millis()).div_ceil(1000),
+        link_grace: (10 * redis.spec.node_timeout().millis()).div_ceil(1000),
         router: site.blueprint.has_redis_router(redis),
     }
 }
@@ -317,7 +317,7 @@ fn peer_port(redis: &Redis, nodes: &[Node]) -> RedisPeerPort {
     if redis.spec.is_sentinel() {
         return RedisPeerPort {
             name: "sentinel",
-            port: redis.spec.ports.sentinel,
+            port: redis.spec.ports.sentinel(),
         };
     }
     RedisPeerPort {

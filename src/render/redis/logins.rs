@@ -43,7 +43,7 @@ struct UsersFile {
 }
 
 fn allowed_commands(site: &RedisSite<'_>) -> BTreeSet<&'static str> {
-    let mut commands = site.blueprint.extensions().allowed_redis_commands(&site.redis.name);
+    let mut commands = site.redis.spec.auth.allowed_commands();
     // Job queues read the server's version with INFO. BullMQ and RQ find their workers with CLIENT LIST.
     commands.extend(["info", "client|list"]);
     // Clients that know Sentinel ask a node for its role before they trust it.
@@ -96,7 +96,7 @@ fn script_context<'a>(site: &RedisSite<'a>) -> RedisUsersScript<'a> {
     }];
     if redis.spec.is_sentinel() {
         servers.push(UsersFile {
-            port: redis.spec.ports.sentinel,
+            port: redis.spec.ports.sentinel(),
             path: format!("{SECRETS_DIR}/{}", redis.sentinel_users.key),
         });
     }

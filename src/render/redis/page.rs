@@ -101,7 +101,7 @@ pub(super) fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout) -> Redi
             .map(|node| node.data.clone())
             .unwrap_or_default(),
         backup: redis.spec.backup.is_some(),
-        node_timeout: redis.spec.node_timeout.to_string(),
+        node_timeout: redis.spec.node_timeout().to_string(),
         failover_timeout: redis
             .spec
             .sentinel
@@ -110,7 +110,7 @@ pub(super) fn readme_context(site: &RedisSite<'_>, layout: &RedisLayout) -> Redi
             .failover_timeout
             .to_string(),
         majority: majority(layout.sentinels.len()),
-        sentinel_port: redis.spec.ports.sentinel,
+        sentinel_port: redis.spec.ports.sentinel(),
         persisted: restart_delay(redis).is_none(),
         handover_wait: HANDOVER_WAIT,
         logins: super::logins::readme_section(site),

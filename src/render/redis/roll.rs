@@ -59,7 +59,7 @@ pub(super) fn render_scripts(site: &RedisSite<'_>, script: &RedisScript, directo
     let context = RedisReshardScript {
         script,
         memory: spec.memory.get(),
-        min_replicas: spec.min_replicas_to_write,
+        min_replicas: spec.min_replicas_to_write(),
         installed: directory.map(|directory| format!("{directory}/bootstrap.sh")),
     };
     let template = if spec.is_sentinel() {

@@ -167,7 +167,7 @@ fn config_context<'a>(site: &RedisSite<'a>) -> RedisRouterCfg<'a> {
         nodes: nodes.iter().map(|node| routed_node(site, node)).collect(),
         majority: majority(nodes.len()),
         port: spec.ports.redis,
-        sentinel_port: spec.ports.sentinel,
+        sentinel_port: spec.ports.sentinel(),
         metrics_port: spec.ports.exporter,
         user: spec.auth.enabled.then_some(APPLICATION_USER),
         certificates: spec.tls.as_ref().map(|_| CERTIFICATES_DIR),
@@ -175,7 +175,7 @@ fn config_context<'a>(site: &RedisSite<'a>) -> RedisRouterCfg<'a> {
         vote_lifetime: VOTE_LIFETIME,
         count_interval: COUNT_INTERVAL,
         takeover_delay: TAKEOVER_DELAY,
-        role_failures: spec.node_timeout.secs() + 2,
+        role_failures: spec.node_timeout().secs() + 2,
         retries: longest_vacancy(redis).secs() + 1,
     }
 }

@@ -55,9 +55,9 @@ pub(super) fn script_context(
         wait: 600,
         sentinel: redis.spec.is_sentinel(),
         quorum: majority(layout.sentinels.len()),
-        down_after: redis.spec.node_timeout.millis(),
+        down_after: redis.spec.node_timeout().millis(),
         failover_timeout: own.failover_timeout.millis(),
         // Renewed about once a second: it must outlast that.
-        pause: redis.spec.node_timeout.millis().max(3000),
+        pause: redis.spec.node_timeout().millis().max(3000),
     }
 }

@@ -234,10 +234,10 @@ pub(super) fn render_parts(site: &RedisSite<'_>, layout: &RedisLayout, node: &No
 /// The settings that affect the start scripts and sentinel files but not redis.conf. A change makes the pod outdated.
 pub(super) fn digest_inputs(redis: &Redis) -> impl Serialize {
     (
-        redis.spec.ports.sentinel,
+        redis.spec.ports.sentinel(),
         &redis.sentinel.key,
         &redis.sentinel_users.key,
-        redis.spec.replicas_per_shard,
+        redis.spec.replicas_per_shard(),
     )
 }
 
@@ -313,7 +313,7 @@ fn sentinel_context(
         declared: format!("{declared} {port}"),
         primary_host: declared,
         primary_port: port,
-        down_after: redis.spec.node_timeout.millis(),
+        down_after: redis.spec.node_timeout().millis(),
         failover_timeout: own.failover_timeout.millis(),
         user: SENTINEL_USER,
         users: format!("{}/{}", paths.provided, redis.sentinel_users.key),

@@ -123,32 +123,32 @@ pub(super) fn redis_conf(blueprint: &Blueprint, redis: &Redis, node: &Node, file
         tls: files.tls,
         auth: spec.auth.enabled,
         sentinel: spec.is_sentinel(),
-        node_timeout: spec.node_timeout.millis(),
+        node_timeout: spec.node_timeout().millis(),
         announce_ip: host.ip,
         announce_hostname: host.name,
-        full_coverage: spec.require_full_coverage,
+        full_coverage: spec.require_full_coverage(),
         validity_factor,
         validity_reason,
         replication_user: REPLICATION_USER,
-        min_replicas: spec.min_replicas_to_write,
+        min_replicas: spec.min_replicas_to_write(),
         backlog: backlog_size(memory),
         output_hard: (memory / 4).max(64 << 20),
         output_soft: (memory / 8).max(32 << 20),
         data: node.data.clone(),
-        append_fsync: match spec.persistence.append_fsync {
+        append_fsync: match spec.persistence().append_fsync {
             raw::AppendFsync::Always => Some("always"),
             raw::AppendFsync::Everysec => Some("everysec"),
             raw::AppendFsync::Never => None,
         },
-        snapshots: spec.persistence.snapshots.iter().map(snapshot).collect(),
-        keeps: !matches!(spec.usage, raw::Usage::Cache | raw::Usage::Pubsub),
+        snapshots: spec.persistence().snapshots.iter().map(snapshot).collect(),
+        keeps: !matches!(spec.usage(), raw::Usage::Cache | raw::Usage::Pubsub),
         headroom: if redis.on_kubernetes() {
             "The container limit is higher, for copy-on-write during a fork"
         } else {
             "The host needs two thirds more, for copy-on-write during a fork"
         },
         memory,
-        usage: usage_name(spec.usage),
+        usage: usage_name(spec.usage()),
         eviction: eviction_policy(redis.eviction),
         users: files.users,
         secrets: files.secrets,
@@ -188,8 +188,8 @@ pub(super) fn declared_role(node: &Node) -> &'static str {
 
 /// The maximum age of a replica's data for a takeover, in node timeouts, with an explanation.
 fn replica_validity(redis: &Redis) -> (u64, String) {
-    let timeout = redis.spec.node_timeout.millis().max(1);
-    if matches!(redis.spec.usage, raw::Usage::Cache | raw::Usage::Pubsub) {
+    let timeout = redis.spec.node_timeout().millis().max(1);
+    if matches!(redis.spec.usage(), raw::Usage::Cache | raw::Usage::Pubsub) {
         return (
             0,
             "A replica takes over however old its data is, because missing data can be fetched again".to_owned(),
@@ -247,6 +247,6 @@ const fn eviction_policy(eviction: raw::Eviction) -> &'static str {
 /// primary that comes back at once wipes them (measured; R-RD-23). None where the append-only file brings everything
 /// back.
 pub(super) fn restart_delay(redis: &Redis) -> Option<u64> {
-    let appends = redis.spec.persistence.append_fsync != raw::AppendFsync::Never;
+    let appends = redis.spec.persistence().append_fsync != raw::AppendFsync::Never;
     (!appends).then(|| redis.failover_bound().millis().div_ceil(1000))
 }

@@ -180,7 +180,7 @@ fn node_setup(site: &RedisSite<'_>, node: &Node) -> HostSetup {
     }
     let environment = add_secret(site, &mut host, EXPORTER_FILE);
     // Without a replica, a restart is an outage.
-    let function = if redis.spec.replicas_per_shard == 0 {
+    let function = if redis.spec.replicas_per_shard() == 0 {
         "serving"
     } else {
         "redis_member"

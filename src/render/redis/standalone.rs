@@ -222,7 +222,7 @@ fn server_context<'a>(site: &RedisSite<'a>, layout: &'a RedisLayout, pod: Standa
             class: class.map(ToString::to_string).unwrap_or_default(),
         }),
         max_memory: spec.memory.get(),
-        crash_loss: match spec.persistence.append_fsync {
+        crash_loss: match spec.persistence().append_fsync {
             AppendFsync::Always => "none",
             AppendFsync::Everysec => "up to two seconds of writes",
             AppendFsync::Never => "the writes since the last snapshot on the volume",

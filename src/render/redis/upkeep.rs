@@ -101,9 +101,9 @@ pub(in crate::render) fn render_pages(assessed: &Assessed<'_>, jobs: &mut Jobs<'
                         data: &node.data,
                     })
                     .collect(),
-                replicated: spec.replicas_per_shard > 0,
-                needs_every_replica: spec.min_replicas_to_write >= spec.replicas_per_shard.max(1),
-                needs_replicas: spec.min_replicas_to_write > 0,
+                replicated: spec.replicas_per_shard() > 0,
+                needs_every_replica: spec.min_replicas_to_write() >= spec.replicas_per_shard().max(1),
+                needs_replicas: spec.min_replicas_to_write() > 0,
                 persisted: restart_delay(redis).is_none(),
                 backup: spec.backup.is_some(),
                 lost: ExpectedImpact::for_store(

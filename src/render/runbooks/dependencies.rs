@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use super::scenario::runbook_file;
-use crate::blueprint::declared_stores::DeclaredStore;
 use crate::blueprint::raw::SecretRef;
+use crate::blueprint::raw::declared_stores::DeclaredStore;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::path;

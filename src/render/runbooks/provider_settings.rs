@@ -118,7 +118,7 @@ pub(super) fn render_file(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
                     .filter(|_| store.writes_in(region))
                     .map(str::to_owned),
                 version: match store.engine {
-                    StoreSpec::Postgres(own) => Some(own.version.to_string()),
+                    StoreSpec::Postgres(own) => Some(own.version().to_string()),
                     StoreSpec::Redis(_) => None,
                 },
             };

@@ -204,7 +204,7 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             standalone: stores.iter().any(|store| store.standalone),
             only_standalone: !stores.is_empty() && stores.iter().all(|store| store.standalone),
             backups: scenarios.contains(&scenario::BACKUPS),
-            shared_gateway: blueprint.shares_gateway(),
+            shared_gateway: blueprint.spec.edge.shares_gateway(),
             unlabelled_nodes: blueprint
                 .regions
                 .iter()

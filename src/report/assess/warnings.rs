@@ -140,13 +140,7 @@ pub(crate) fn idle_risks(blueprint: &Blueprint, assessment: &Assessment, today: 
         && zone_loss.is_some_and(|scenario| scenario.standing() == Standing::NoTarget);
 
     let mut warnings = Vec::new();
-    for risk in blueprint
-        .extensions()
-        .policy
-        .accept
-        .iter()
-        .filter(|risk| !used.contains(risk))
-    {
+    for risk in blueprint.spec.policy.accept.iter().filter(|risk| !used.contains(risk)) {
         let subject = format!("the accepted risk of {} in {}", risk.at, risk.scenario);
         let is_needless = risk.scenario == ZONE_LOSS.id && is_zone_loss_exempt;
         warnings.push(if risk.has_expired(today) && !is_needless {

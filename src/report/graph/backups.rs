@@ -1,7 +1,7 @@
 //! A box for each place that keeps backups, with an arrow from the data.
 
 use super::{ArrowKind, GraphNodeRole, SystemDiagram, serialized_name};
-use crate::blueprint::declared_stores::{DeclaredBackup, UNREAD_BACKUP};
+use crate::blueprint::raw::declared_stores::{DeclaredBackup, UNREAD_BACKUP};
 use crate::blueprint::vendor::managed_stores;
 use crate::blueprint::{Blueprint, ItemRef, raw};
 use crate::document::Step;

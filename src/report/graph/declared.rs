@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::{GraphNodeRole, SystemDiagram, pluralize, serialized_name};
 use crate::assess::members::count_replicas;
-use crate::blueprint::declared_stores::DeclaredStore;
-use crate::blueprint::pod_place::PodPlace;
+use crate::blueprint::raw::declared_stores::DeclaredStore;
+use crate::blueprint::raw::pod_place::PodPlace;
 use crate::blueprint::{Blueprint, ItemRef, Service};
 use crate::plan::pod_volumes::pod_volumes;
 
@@ -43,7 +43,7 @@ fn store_lines(blueprint: &Blueprint, store: &DeclaredStore) -> Vec<String> {
         .cloned()
         .chain(store.run_by.iter().map(serialized_name));
     let mut lines = Vec::from_iter(kind.reduce(|engine, runner| format!("{engine}, {runner}")));
-    let counts = services.iter().map(|service| count_replicas(blueprint, service));
+    let counts = services.iter().map(|service| count_replicas(service));
     let pods = counts.sum::<Option<u32>>().unwrap_or(0) as usize;
     let size = match (store.members, store.shards, pods.max(store.places.len())) {
         (Some(members), Some(shards @ 2..), _) => {

@@ -12,7 +12,6 @@ mod text;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::assess::members::count_replicas;
-use crate::blueprint::redis_topology::STANDALONE;
 use crate::blueprint::vendor::ManagedStore;
 use crate::blueprint::{Blueprint, ItemRef, PostgresRole, Region, Service, google, names, raw};
 use crate::plan::calls;
@@ -244,10 +243,8 @@ impl SystemDiagram {
             let managed = ManagedStore::find_redis(spec, &store.name);
             let kind = if managed.is_some() {
                 serialized_name(&store.spec.platform)
-            } else if store.spec.is_standalone() {
-                STANDALONE.to_owned()
             } else {
-                serialized_name(&store.spec.topology)
+                serialized_name(&store.spec.topology())
             };
             let role = |region: &Region| match managed.filter(ManagedStore::is_replicated) {
                 Some(own) => own
@@ -298,7 +295,7 @@ impl SystemDiagram {
                 name.as_str(),
                 GraphNodeRole::External,
                 names::host_and_port(external.url.as_str()).0.to_owned(),
-                Vec::from_iter(blueprint.extensions().external_region(name.as_str()).map(str::to_owned)),
+                Vec::from_iter(blueprint.external_region(name.as_str()).map(str::to_owned)),
             );
         }
     }
@@ -343,7 +340,7 @@ fn service_lines(blueprint: &Blueprint, service: &Service) -> Vec<String> {
         return [vec![serialized_name(&spec.platform)], region_lines(blueprint, runs)].concat();
     }
     let pods = |region: &Region| match service.replicas(region) {
-        _ if count_replicas(blueprint, service).is_none() => Some("unknown number of pods".to_owned()),
+        _ if count_replicas(service).is_none() => Some("unknown number of pods".to_owned()),
         (min, max) if service.autoscaled(region) => Some(format!("{min} to {max} pods")),
         (min, _) => Some(pluralize(min as usize, "pod")),
     };

@@ -55,7 +55,7 @@ fn find_unmonitored_region_loss(blueprint: &Blueprint, findings: &mut Vec<Diagno
                 )
                 .also(Place::Key(path!["regions", first]), "its Prometheus is lost with it")
                 .because("a lost region cannot send a page, so it must be monitored from elsewhere (R-AL-13)")
-                .fix(if blueprint.has_existing_alertmanager() {
+                .fix(if blueprint.spec.has_existing_alertmanager() {
                     "name each region's Prometheus in `monitoring.prometheus.endpoints`"
                 } else {
                     "name each region's Prometheus in `monitoring.prometheus.endpoints`, or set `operations.deadMan`"

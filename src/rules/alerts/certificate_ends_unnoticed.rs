@@ -82,12 +82,17 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
     }
     let has_blackbox = monitoring.exporters.blackbox.is_some();
     let has_issuer = blueprint.spec.edge.tls.issuer.is_some();
-    let edge = matches!(blueprint.spec.edge.ingress, Ingress::GatewayApi | Ingress::Nginx);
+    let edge = matches!(
+        blueprint.spec.edge.ingress(),
+        Ingress::GatewayApi | Ingress::Nginx | Ingress::Plain
+    );
     let public = blueprint
         .services
         .iter()
         .find(|service| service.on_kubernetes() && service.is_public());
-    if let Some(service) = public.filter(|_| edge && !blueprint.shares_gateway() && !has_blackbox && !has_issuer) {
+    if let Some(service) =
+        public.filter(|_| edge && !blueprint.spec.edge.shares_gateway() && !has_blackbox && !has_issuer)
+    {
         let title = "no alert fires before the certificate of the public hosts expires".to_owned();
         findings.push(missing_exporter_finding(
             path!["services", service.name, "exposure"],

@@ -38,7 +38,7 @@ pub(crate) static RULE: Rule = Rule {
 fn find_missing_dead_man_switch(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     if blueprint.spec.prometheus().is_none()
         || blueprint.spec.operations.dead_man.is_some()
-        || blueprint.has_existing_alertmanager()
+        || blueprint.spec.has_existing_alertmanager()
     {
         return;
     }

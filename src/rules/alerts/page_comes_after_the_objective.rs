@@ -76,7 +76,7 @@ fn find_late_lag_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 fn rpo_depends_on_lag(cluster: &Postgres, scenario: Scenario) -> bool {
     let spec = &cluster.spec;
     if scenario == Scenario::PrimaryLoss {
-        return !spec.replication.is_synchronous() && spec.member_count() > 1;
+        return !spec.replication().is_synchronous() && spec.member_count() > 1;
     }
     spec.cross_region
         .as_ref()

@@ -44,7 +44,7 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_undelivered_warnings(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let operations = &blueprint.spec.operations;
-    if paging::pager_contact(operations).is_none() || blueprint.has_existing_alertmanager() {
+    if paging::pager_contact(operations).is_none() || blueprint.spec.has_existing_alertmanager() {
         return;
     }
     let [_, mailbox] = recipients(operations);

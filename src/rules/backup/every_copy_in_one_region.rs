@@ -86,7 +86,7 @@ fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         .filter(|redis| redis.is_self_hosted())
         .chain(blueprint.memorystore_instances());
     for redis in stores.filter(|redis| redis.in_region(primary)) {
-        let kept = matches!(redis.spec.usage, Usage::Sessions | Usage::Queue);
+        let kept = matches!(redis.spec.usage(), Usage::Sessions | Usage::Queue);
         let Some(backup) = redis.spec.backup.as_ref().filter(|_| kept) else {
             continue;
         };

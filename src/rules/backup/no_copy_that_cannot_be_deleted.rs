@@ -27,7 +27,7 @@
 //! # Source
 //! R-BK-07, F-MS-13.
 
-use crate::blueprint::account::LockMode;
+use crate::blueprint::raw::LockMode;
 use crate::blueprint::raw::{DestinationKind, Reference, Usage};
 use crate::blueprint::units::Duration;
 use crate::document::Path;
@@ -59,11 +59,11 @@ fn find_deletable_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
             let period = if merged.keeps_backups_forever() {
                 SUGGESTED_LOCK
             } else {
-                backup.retention
+                backup.retention()
             };
             let mut finding = check_destinations(blueprint, &cluster.name, &at, &backup.to, period);
             if let Some(found) = &mut finding
-                && merged.archive.path.is_some()
+                && merged.own_archive_path().is_some()
             {
                 lower(found, Level::Info, "the existing bucket may have a lock already");
             }
@@ -73,7 +73,7 @@ fn find_deletable_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
     for redis in blueprint
         .redis
         .iter()
-        .filter(|redis| redis.is_self_hosted() && redis.spec.usage == Usage::Queue)
+        .filter(|redis| redis.is_self_hosted() && redis.spec.usage() == Usage::Queue)
     {
         if let Some(backup) = &redis.spec.backup {
             let at = path!["redis", redis.name, "backup", "to"];
@@ -104,11 +104,10 @@ fn check_destinations(
         .collect();
     let (first, destination) = *stores.first()?;
     let another = stores.iter().any(|(_, other)| other.kind != destination.kind);
-    let written = |name: &str| blueprint.extensions().destination(name);
     let is_locked = stores
         .iter()
-        .any(|(name, store)| store.immutable.is_some() && written(name).lock != Some(LockMode::Governance));
-    if another || is_locked || stores.iter().any(|(name, _)| written(name).is_in_other_account()) {
+        .any(|(_, store)| store.immutable.is_some() && store.lock != Some(LockMode::Governance));
+    if another || is_locked || stores.iter().any(|(_, store)| store.is_in_other_account()) {
         return None;
     }
     let fix = if destination.immutable.is_some() {

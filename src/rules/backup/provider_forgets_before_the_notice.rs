@@ -46,7 +46,7 @@ fn find_short_provider_retention(blueprint: &Blueprint, findings: &mut Vec<Diagn
     for store in vendor::managed_stores(&blueprint.spec) {
         let depends = match store.engine {
             StoreSpec::Postgres(own) => own.logical_dumps().is_none(),
-            StoreSpec::Redis(own) => !matches!(own.usage, Usage::Cache | Usage::Pubsub),
+            StoreSpec::Redis(own) => !matches!(own.usage(), Usage::Cache | Usage::Pubsub),
         };
         let Some(kept) = store
             .retention()

@@ -34,7 +34,7 @@
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{Scenario, Target, Tier, Usage};
 use crate::document::Path;
 use crate::plan::targets::{ObjectiveKind, ScenarioTarget, scenario_target};
@@ -83,7 +83,7 @@ fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<D
             let text = target.at.to_string();
             text == "objectives.rpo" || text.starts_with("objectives.scenarios")
         };
-        let kept = match redis.spec.usage {
+        let kept = match redis.spec.usage() {
             Usage::Queue => true,
             Usage::Sessions => target.as_ref().is_some_and(|target| !general(target)),
             Usage::Cache | Usage::Pubsub => false,

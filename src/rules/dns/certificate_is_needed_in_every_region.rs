@@ -65,7 +65,7 @@ fn find_manual_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
     let title = "the certificate must be installed in every region before a failover";
     let leads = format!("can point to {}", names.join(" and "));
     let finding = match &edge.tls.secret {
-        _ if edge.ingress == Ingress::Alb => RULE
+        _ if edge.ingress() == Ingress::Alb => RULE
             .finding(Place::Value(path!["edge", "ingress"]), title)
             .also(Place::Key(at), leads),
         Some(_) => RULE
@@ -82,9 +82,9 @@ fn find_manual_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                 "each region needs its own certificate {location}, and health checks do not detect a missing \
                  or expired one (F-DN-02)"
             ))
-            .fix(if edge.ingress == Ingress::Alb {
+            .fix(if edge.ingress() == Ingress::Alb {
                 "request it in ACM in every region, and check it in each drill"
-            } else if blueprint.shares_gateway() {
+            } else if blueprint.spec.edge.shares_gateway() {
                 "have the Gateway's owner install it in every cluster, and check it in each drill"
             } else {
                 "set `edge.tls.issuer`, or put the Secret into every cluster and check it in each drill"

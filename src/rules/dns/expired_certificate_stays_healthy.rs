@@ -87,8 +87,8 @@ fn has_expiry_alert(blueprint: &Blueprint) -> bool {
     };
     let edge = &blueprint.spec.edge;
     let kept = edge.tls.issuer.is_some()
-        && !blueprint.shares_gateway()
-        && matches!(edge.ingress, Ingress::GatewayApi | Ingress::Nginx);
+        && !blueprint.spec.edge.shares_gateway()
+        && matches!(edge.ingress(), Ingress::GatewayApi | Ingress::Nginx | Ingress::Plain);
     (monitoring.exporters.blackbox.is_some() && on("CertificateExpiresSoon"))
         || (kept && on("KeptCertificateExpiresSoon"))
 }

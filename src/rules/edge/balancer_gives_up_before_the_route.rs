@@ -66,14 +66,14 @@ fn find_routes_above_idle_timeout(blueprint: &Blueprint, findings: &mut Vec<Diag
         .regions
         .iter()
         .any(|region| region.spec.provider == Provider::Aws);
-    let (most, place, why) = match edge.ingress {
+    let (most, place, why) = match edge.ingress() {
         Ingress::Alb => (
             ALB,
             path!["edge", "ingress"],
             "an ALB's idle timeout is at most 4000 s, and hagen needs 5 s more than the route's timeout (F-LB-05, \
              R-LB-07)",
         ),
-        Ingress::GatewayApi if blueprint.owns_istio_gateway() && on_aws => (
+        Ingress::GatewayApi if blueprint.spec.edge.owns_istio_gateway() && on_aws => (
             NLB,
             path!["edge", "gateway", "class"],
             "the Gateway's network load balancer drops a connection that is idle for 350 s (R-LB-07)",

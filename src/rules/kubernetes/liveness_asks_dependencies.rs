@@ -36,7 +36,7 @@
 use super::probes::{ProbeEntry, probed_dependency, uses_store};
 use super::workloads::{container_label, containers, long_running_pods};
 use crate::blueprint::Service;
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -64,12 +64,12 @@ const PREMISES: &[Premise] = &[Premise::WorkloadFields(&[
 
 fn find_liveness_dependencies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
-        findings.extend(check_declared_dependencies(service).or_else(|| check_shared_path(blueprint, service)));
+        findings.extend(check_declared_dependencies(service).or_else(|| check_shared_path(service)));
     }
 }
 
 fn check_declared_dependencies(service: &Service) -> Option<Diagnostic> {
-    let probed = &service.spec.probes.liveness.as_ref()?.asks;
+    let probed = &service.spec.probes.liveness.as_ref()?.asks();
     let first = probed.first()?;
     let at = path!["services", service.name, "probes", "liveness", "asks"];
     let all: Vec<&str> = probed.iter().map(|reference| reference.as_str()).collect();
@@ -87,10 +87,11 @@ fn check_declared_dependencies(service: &Service) -> Option<Diagnostic> {
     )
 }
 
-fn check_shared_path(blueprint: &Blueprint, service: &Service) -> Option<Diagnostic> {
+fn check_shared_path(service: &Service) -> Option<Diagnostic> {
     let probes = &service.spec.probes;
-    if blueprint.extensions().independent_liveness.contains(&service.name) && probes.readiness.as_ref()?.asks.is_empty()
-    {
+    // Only a written `asks: []` says that the probe checks no dependency.
+    let is_independent = probes.liveness.as_ref()?.asks.as_ref().is_some_and(Vec::is_empty);
+    if is_independent && probes.readiness.as_ref()?.asks().is_empty() {
         return None;
     }
     let live = probes.liveness.as_ref()?.http.as_ref()?;
@@ -117,7 +118,7 @@ fn check_shared_path(blueprint: &Blueprint, service: &Service) -> Option<Diagnos
         ))
         .fix("give liveness its own path, or set `asks: []` in both probes if this path checks only the process");
 
-    if service.keeps(KeptPart::Probes) && probes.readiness.as_ref()?.asks.is_empty() {
+    if service.keeps(KeptPart::Probes) && probes.readiness.as_ref()?.asks().is_empty() {
         let is_suspect = classify_health_path(live.as_str()).is_some();
         let level = if is_suspect { Level::Warning } else { Level::Info };
         lower(&mut finding, level, "nothing shows what the existing probes check");

@@ -296,7 +296,7 @@ fn check_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<
 fn check_redis(redis: &Redis, region: &Region, findings: &mut Vec<Diagnostic>) {
     let at = path!["redis", redis.name];
     let spec = &redis.spec;
-    if !redis.is_self_hosted() || !redis.in_region(region) || matches!(spec.usage, Usage::Cache | Usage::Pubsub) {
+    if !redis.is_self_hosted() || !redis.in_region(region) || matches!(spec.usage(), Usage::Cache | Usage::Pubsub) {
         return;
     }
     if spec.is_standalone() {
@@ -306,7 +306,7 @@ fn check_redis(redis: &Redis, region: &Region, findings: &mut Vec<Diagnostic>) {
             "every node drain interrupts its clients, and the loss of its node or zone needs manual steps",
             "for automatic failover behind one address, set `topology: sentinel` and `router: {enabled: true}`",
         ));
-    } else if spec.replicas_per_shard == 0 {
+    } else if spec.replicas_per_shard() == 0 {
         let place = at.key("replicasPerShard");
         findings.push(
             single_point_finding(

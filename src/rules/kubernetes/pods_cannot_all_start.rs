@@ -30,8 +30,8 @@
 use std::collections::BTreeMap;
 
 use super::workloads::ZONES;
+use crate::blueprint::raw::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::raw::{SpreadMode, WorkloadKind};
-use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Region, Service};
 use crate::document::Path;
 use crate::kubernetes::node_selection::REQUIRED;

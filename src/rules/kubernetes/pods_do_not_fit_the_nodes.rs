@@ -34,7 +34,7 @@ use std::collections::BTreeMap;
 use super::objects::{Object, node_at, objects_of_kind};
 use super::workloads::{ManifestWorkload, are_together, doubt_if_patched, object_label, workloads};
 use crate::blueprint::Region;
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::document::Node;
 use crate::kubernetes::requests::{ONE, pod_amount, quantity};
 use crate::kubernetes::tree::ObjectTree;

@@ -37,7 +37,7 @@ use super::probes::ProbeEntry;
 use super::traffic::TrafficIndex;
 use super::volumes::needs_exclusive_data;
 use super::workloads::{container_label, containers, workloads};
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::blueprint::service::{LIVENESS, READINESS};
 use crate::document::Node;
 use crate::rules::prelude::*;

@@ -34,7 +34,7 @@
 use super::probes::ProbeEntry;
 use super::times::ProbeTimings;
 use super::workloads::{ManifestWorkload, container_label, containers, long_running_pods, workloads};
-use crate::blueprint::block::KeptPart;
+use crate::blueprint::raw::block::KeptPart;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {

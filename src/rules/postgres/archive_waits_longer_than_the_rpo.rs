@@ -38,10 +38,10 @@
 use super::config_files::server_configs;
 use crate::assess::derivation::Derivation;
 use crate::assess::scenarios::figures;
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::postgres_settings::parse_bool;
 use crate::blueprint::postgres_settings::{Archiver, archive_timeout, parse_archiver, time};
 use crate::blueprint::raw::Scenario;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::units::Duration;
 use crate::plan::targets::{ObjectiveKind, strictest_target};
 use crate::rules::prelude::*;

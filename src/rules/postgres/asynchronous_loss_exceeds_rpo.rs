@@ -55,7 +55,7 @@ pub(crate) static RULE: Rule = Rule {
 fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let system = figures::unplanned_system(blueprint);
     for cluster in system.postgres().filter(|cluster| cluster.uses_patroni()) {
-        if cluster.spec.replication != Replication::Asynchronous || cluster.member_count(blueprint.primary()) < 2 {
+        if cluster.spec.replication() != Replication::Asynchronous || cluster.member_count(blueprint.primary()) < 2 {
             continue;
         }
         let rpo = strictest_target(blueprint, &*cluster, ObjectiveKind::Rpo, &FAILOVER);

@@ -65,7 +65,7 @@ fn blocking_time(commit: &str, delay: Option<&str>, timeout: Option<Duration>) -
 fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         let commit = parameter_value(cluster, "synchronous_commit");
-        let Some(commit) = commit.filter(|_| cluster.spec.replication.is_synchronous()) else {
+        let Some(commit) = commit.filter(|_| cluster.spec.replication().is_synchronous()) else {
             continue;
         };
         let written = parameter_value(cluster, DELAY);

@@ -37,7 +37,7 @@ fn find_outdated_defaults(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
     for cluster in blueprint.cnpg_clusters() {
         let name = &cluster.name;
         let at = path!["postgres", name];
-        let version = cluster.spec.version;
+        let version = cluster.spec.version();
         let current = current_image(version);
         let uses_default = blueprint.derived.contains_key(&at.key("image").to_string());
         if !uses_default || current == default_image(version) {

@@ -54,7 +54,7 @@ fn find_tight_lag_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
         let guard = cluster.spec.failover.maximum_lag;
         let second = wal.get() / 3600;
         let alone = cluster.member_count(blueprint.primary()) < 2;
-        if cluster.spec.replication.is_synchronous() || alone || second <= guard.get() {
+        if cluster.spec.replication().is_synchronous() || alone || second <= guard.get() {
             continue;
         }
         let at = path!["postgres", cluster.name];

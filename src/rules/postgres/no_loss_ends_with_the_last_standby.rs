@@ -66,7 +66,10 @@ fn find_unmonitored_standby_loss(blueprint: &Blueprint, findings: &mut Vec<Diagn
         }
     };
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
-        let goes_on = matches!(cluster.spec.replication, Replication::Synchronous | Replication::Quorum);
+        let goes_on = matches!(
+            cluster.spec.replication(),
+            Replication::Synchronous | Replication::Quorum
+        );
         if !goes_on || cluster.member_count(blueprint.primary()) < 2 {
             continue;
         }

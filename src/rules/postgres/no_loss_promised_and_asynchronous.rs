@@ -45,7 +45,7 @@ pub(crate) static RULE: Rule = Rule {
 fn find_zero_rpo_with_asynchronous_replication(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         let alone = cluster.member_count(blueprint.primary()) == 1;
-        if alone || cluster.spec.replication != Replication::Asynchronous {
+        if alone || cluster.spec.replication() != Replication::Asynchronous {
             continue;
         }
         let rpo = strictest_target(blueprint, cluster, ObjectiveKind::Rpo, &FAILOVER);

@@ -24,8 +24,8 @@
 //! # Source
 //! X-PG-5, F-PG-03 (arithmetic).
 
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::postgres_settings::{parameter_path, parameter_value, size};
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::units::Bytes;
 use crate::rules::prelude::*;
 use crate::rules::stores::{check_stores, wal_volume};

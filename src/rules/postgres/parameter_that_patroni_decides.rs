@@ -115,7 +115,7 @@ fn patroni_override(cluster: &Postgres, name: &str, text: &str) -> Option<(Strin
         "listen_addresses" => ("the member's address".to_owned(), out()),
         "cluster_name" if text != cluster.scope() => (format!("the scope, `{}`", cluster.scope()), out()),
         "hot_standby" | "wal_log_hints" if parse_bool(text) == Some(false) => ("`on`".to_owned(), out()),
-        "synchronous_standby_names" if cluster.spec.replication.is_synchronous() => (
+        "synchronous_standby_names" if cluster.spec.replication().is_synchronous() => (
             "the standbys that it has chosen".to_owned(),
             "leave it out; `replication` and `synchronousNodes` control the synchronous standbys".to_owned(),
         ),

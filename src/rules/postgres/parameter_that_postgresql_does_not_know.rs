@@ -61,7 +61,7 @@ fn find_unknown_parameters(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                 Place::Key(parameter_path(cluster, name)),
                 name,
                 cluster.uses_patroni(),
-                Some(cluster.spec.version),
+                Some(cluster.spec.version()),
             )
         }));
         for name in names.filter(|name| is_unknown(name, &known)) {

@@ -41,7 +41,7 @@ pub(crate) static RULE: Rule = Rule {
 fn find_needless_remote_apply(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         let commit =
-            parameter_value(cluster, "synchronous_commit").filter(|_| cluster.spec.replication.is_synchronous());
+            parameter_value(cluster, "synchronous_commit").filter(|_| cluster.spec.replication().is_synchronous());
         let place = Place::Value(parameter_path(cluster, "synchronous_commit"));
         let subject = format!("every commit of `{}`", cluster.name);
         findings.extend(commit.and_then(|level| check_level(level, place, &subject, "remove it")));

@@ -39,7 +39,7 @@ fn find_missing_fences(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             .cross_region
             .as_ref()
             .is_some_and(|cross| !cross.to.is_empty());
-        let is_undecided = blueprint.extensions().written_fence(&cluster.name).is_none();
+        let is_undecided = cluster.spec.fence.is_none();
         if has_standby && cluster.fence_obstacle().is_none() && is_undecided {
             let name = &cluster.name;
             let region = &cluster.primary_region;

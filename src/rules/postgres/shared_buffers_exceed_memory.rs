@@ -26,8 +26,8 @@
 //! PostgreSQL, runtime-config-resource (`shared_buffers`); Kubernetes, resource management: memory limits.
 
 use super::config_files::{node_at, server_configs};
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::postgres_settings::{parameter_path, parameter_value, size};
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::units::Bytes;
 use crate::rules::prelude::*;
 use crate::rules::stores::check_stores;

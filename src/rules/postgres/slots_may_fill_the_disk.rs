@@ -33,8 +33,8 @@
 use super::config_files::{
     PgFileSetting, PgServerConfig, SHARED, bootstrap_dcs, key_place, node_as_bool, patroni_option, server_configs,
 };
-use crate::blueprint::cluster_spec::KeptGroup;
 use crate::blueprint::postgres_settings::{Unlimited, parameter_path, parameter_value, size};
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::units::Bytes;
 use crate::rules::prelude::*;
 use crate::rules::stores::{check_stores, wal_volume};

@@ -48,7 +48,7 @@ fn find_strict_mode_with_one_standby(blueprint: &Blueprint, findings: &mut Vec<D
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         // `merged_clusters` checks the block's own replication settings.
         let is_kept = blueprint.merged_cluster(cluster).keeps_replication();
-        if is_kept || cluster.spec.replication != Replication::SynchronousStrict {
+        if is_kept || cluster.spec.replication() != Replication::SynchronousStrict {
             continue;
         }
         let at = path!["postgres", cluster.name];

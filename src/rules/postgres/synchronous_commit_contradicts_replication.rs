@@ -72,12 +72,12 @@ fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec
         let Some(value) = parameter_value(cluster, "synchronous_commit") else {
             continue;
         };
-        if !contradicts(value, cluster.spec.replication.is_synchronous()) {
+        if !contradicts(value, cluster.spec.replication().is_synchronous()) {
             continue;
         }
         let at = Place::Value(parameter_path(cluster, "synchronous_commit"));
         let replication = Place::Value(replication_path(blueprint.merged_cluster(cluster)));
-        if !cluster.spec.replication.is_synchronous() {
+        if !cluster.spec.replication().is_synchronous() {
             findings.push(
                 RULE.finding(at, format!("`{value}` waits for no standby of `{}`", cluster.name))
                     .also(

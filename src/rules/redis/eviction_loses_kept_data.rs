@@ -50,7 +50,7 @@ fn find_unsafe_eviction(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             Eviction::AllkeysLfu => "allkeys-lfu",
             _ => continue,
         };
-        let kept = match redis.spec.usage {
+        let kept = match redis.spec.usage() {
             Usage::Sessions => "sessions",
             Usage::Queue => "queued work",
             Usage::Cache | Usage::Pubsub => continue,

@@ -58,7 +58,7 @@ fn find_unmonitored_partial_coverage(blueprint: &Blueprint, findings: &mut Vec<D
         return;
     }
     let partial = blueprint.redis.iter().filter(|redis| {
-        redis.is_self_hosted() && redis.spec.topology == Topology::Cluster && !redis.spec.require_full_coverage
+        redis.is_self_hosted() && redis.spec.topology() == Topology::Cluster && !redis.spec.require_full_coverage()
     });
     let names: Vec<&str> = partial.map(|redis| redis.name.as_str()).collect();
     let Some(first) = names.first() else { return };

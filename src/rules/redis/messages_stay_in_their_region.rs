@@ -42,7 +42,7 @@ fn find_split_buses(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let spec = &blueprint.spec;
     for store in blueprint
         .memorystore_instances()
-        .filter(|store| store.spec.usage == Usage::Pubsub)
+        .filter(|store| store.spec.usage() == Usage::Pubsub)
     {
         let split = blueprint
             .services

@@ -95,10 +95,10 @@ fn find_missing_fork_headroom(blueprint: &Blueprint, findings: &mut Vec<Diagnost
 
 /// Redis forks for persistence, replication and backups.
 fn may_fork(redis: &Redis) -> bool {
-    let persistence = &redis.spec.persistence;
+    let persistence = redis.spec.persistence();
     persistence.append_fsync != AppendFsync::Never
         || !persistence.snapshots.is_empty()
-        || redis.spec.replicas_per_shard > 0
+        || redis.spec.replicas_per_shard() > 0
         || redis.spec.backup.is_some()
 }
 

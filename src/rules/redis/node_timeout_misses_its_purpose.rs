@@ -52,9 +52,9 @@ const MIN_TIMEOUT: Duration = Duration::from_secs(1);
 fn find_unsuitable_node_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let system = figures::unplanned_system(blueprint);
     for redis in system.redis().filter(|redis| redis.is_self_hosted()) {
-        if redis.spec.node_timeout < MIN_TIMEOUT {
+        if redis.spec.node_timeout() < MIN_TIMEOUT {
             findings.push(short_timeout_finding(&redis));
-        } else if redis.spec.replicas_per_shard > 0 {
+        } else if redis.spec.replicas_per_shard() > 0 {
             findings.extend(check_against_rto(blueprint, &redis));
         }
     }
@@ -62,7 +62,7 @@ fn find_unsuitable_node_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagn
 
 fn short_timeout_finding(redis: &Redis) -> Diagnostic {
     let at = path!["redis", redis.name, "nodeTimeout"];
-    let timeout = redis.spec.node_timeout;
+    let timeout = redis.spec.node_timeout();
     RULE.finding(
         Place::Value(at),
         format!("healthy nodes of `{}` may fail over", redis.name),
@@ -82,7 +82,7 @@ fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redi
         .into_iter()
         .filter_map(|scenario| targets::rto(blueprint, &item, Some(scenario)));
     let rto = targets.min_by_key(|rto| rto.value)?;
-    let timeout = redis.spec.node_timeout;
+    let timeout = redis.spec.node_timeout();
     // Under Sentinel: until every sentinel names the new primary.
     let sentinel = redis.spec.is_sentinel();
     let failover = figures::redis_failover(redis);

@@ -50,7 +50,7 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
     for redis in blueprint
         .redis
         .iter()
-        .filter(|redis| redis.is_self_hosted() && redis.spec.topology == Topology::Cluster)
+        .filter(|redis| redis.is_self_hosted() && redis.spec.topology() == Topology::Cluster)
     {
         for region in blueprint.regions.iter().filter(|region| redis.in_region(region)) {
             let zones = &region.spec.zones;

@@ -36,7 +36,11 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_pubsub_with_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for redis in blueprint.redis.iter().filter(|redis| redis.spec.usage == Usage::Pubsub) {
+    for redis in blueprint
+        .redis
+        .iter()
+        .filter(|redis| redis.spec.usage() == Usage::Pubsub)
+    {
         let at = path!["redis", redis.name];
         let (place, what) = if redis.spec.backup.is_some() {
             (Place::Key(at.key("backup")), "this backup contains no messages")

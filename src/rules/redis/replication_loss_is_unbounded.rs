@@ -62,7 +62,7 @@ fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Dia
         .redis()
         .filter(|redis| redis.is_self_hosted() && durable_contents(redis).is_some())
     {
-        if redis.spec.replicas_per_shard < 2 || redis.spec.min_replicas_to_write > 0 {
+        if redis.spec.replicas_per_shard() < 2 || redis.spec.min_replicas_to_write() > 0 {
             continue;
         }
         let scenarios = [Scenario::PrimaryLoss, Scenario::NodeLoss, Scenario::ZoneLoss];
@@ -78,7 +78,7 @@ fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Dia
         if loss.time.bound == Bound::Known && !loss.exceeds(rpo.value) {
             continue;
         }
-        let timeout = redis.spec.node_timeout;
+        let timeout = redis.spec.node_timeout();
         let followed = timeout.millis().saturating_mul(11);
         if rpo.value.millis() == 0 || rpo.value.millis() >= followed {
             continue;

@@ -60,7 +60,7 @@ fn find_single_zone_shards(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
         if redis.spec.is_standalone() {
             continue;
         }
-        if redis.spec.replicas_per_shard == 0 {
+        if redis.spec.replicas_per_shard() == 0 {
             findings.extend(check_unreplicated(redis));
             continue;
         }
@@ -74,7 +74,7 @@ fn find_single_zone_shards(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                 .into_iter()
                 .filter(|loss| !loss.shards_lost.is_empty())
             {
-                let layout = blueprint.extensions().redis_layout(&redis.name, &region.name);
+                let layout = redis.spec.layout_in(&region.name);
                 let shard = loss.shards_lost[0] as usize;
                 findings.push(if blueprint.has_redis_layout(redis, region) && shard < layout.len() {
                     listed_shard_finding(redis, &region.name, &loss.zone, shard)

@@ -35,11 +35,11 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_caches_by_default(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    let written = &blueprint.extensions().redis_topologies;
     for redis in &blueprint.redis {
         let name = &redis.name;
         let has_one_address = redis.spec.is_standalone() || blueprint.has_redis_router(redis);
-        if !has_one_address || !written.lacks_use(name) || name.contains("cache") {
+        let is_stated = redis.spec.usage.is_some() || redis.spec.eviction.is_some();
+        if !has_one_address || is_stated || name.contains("cache") {
             continue;
         }
 

@@ -87,7 +87,7 @@ fn check_scheme(redis: &Redis, text: &str, place: &Place) -> Option<Diagnostic> 
 fn check_database(redis: &Redis, text: &str, place: &Place) -> Option<Diagnostic> {
     let (_, path) = UrlParts::split(text).rest.split_once('/')?;
     let database: u16 = path.split('?').next()?.parse().ok()?;
-    if database == 0 || redis.spec.topology != Topology::Cluster {
+    if database == 0 || redis.spec.topology() != Topology::Cluster {
         return None;
     }
     Some(

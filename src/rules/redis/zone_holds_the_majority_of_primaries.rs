@@ -45,7 +45,7 @@ fn find_zones_with_too_many_primaries(blueprint: &Blueprint, findings: &mut Vec<
     for redis in blueprint
         .redis
         .iter()
-        .filter(|redis| redis.is_self_hosted() && redis.spec.topology == Topology::Cluster)
+        .filter(|redis| redis.is_self_hosted() && redis.spec.topology() == Topology::Cluster)
     {
         for region in blueprint.regions.iter().filter(|region| redis.in_region(region)) {
             let zones = &region.spec.zones;

@@ -85,7 +85,7 @@ fn served_hosts(blueprint: &Blueprint) -> BTreeMap<String, Path> {
     }
     for service in blueprint.services.iter().filter(|service| service.is_public()) {
         let aliases = blueprint
-            .extensions()
+            .spec
             .route_aliases(&service.name)
             .iter()
             .map(ToString::to_string);

@@ -60,7 +60,7 @@ fn fails_over_from(record: &Record<'_>, region: &Region) -> bool {
 /// All reserve regions by name, unless the region lists one of them.
 fn undecided_reserves<'a>(blueprint: &'a Blueprint, region: &Region) -> Vec<&'a str> {
     let reserves = &blueprint.spec.reserve_regions;
-    let listed = blueprint.extensions().failover_to(&region.name);
+    let listed = blueprint.spec.failover_to(&region.name);
     if listed.iter().any(|name| reserves.contains_key(name)) {
         return Vec::new();
     }
@@ -75,11 +75,7 @@ fn unnamed_region_finding(blueprint: &Blueprint, region: &Region, candidates: &[
         "its name comes first"
     };
     // Entries that cannot serve today keep their place, for the day on which they can.
-    let listed = blueprint
-        .extensions()
-        .failover_to(&region.name)
-        .iter()
-        .map(String::as_str);
+    let listed = blueprint.spec.failover_to(&region.name).iter().map(String::as_str);
     let order: Vec<&str> = listed.chain(candidates.iter().copied()).collect();
     Some(
         RULE.finding(

@@ -79,7 +79,7 @@ fn dependency_rto(blueprint: &Blueprint, need: &Need) -> Option<RtoField> {
         NeedTarget::Postgres => blueprint.postgres(&need.name)?.into(),
         NeedTarget::Redis => blueprint
             .redis(&need.name)
-            .filter(|redis| redis.spec.usage != Usage::Cache)?
+            .filter(|redis| redis.spec.usage() != Usage::Cache)?
             .into(),
         NeedTarget::External if need.is_external() || blueprint.declared_store(&need.name)?.cache => return None,
         NeedTarget::Storage | NeedTarget::Broker | NeedTarget::External => {

@@ -77,7 +77,7 @@ fn find_missing_objectives(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
     let kept = blueprint
         .redis
         .iter()
-        .filter(|redis| !matches!(redis.spec.usage, Usage::Cache | Usage::Pubsub));
+        .filter(|redis| !matches!(redis.spec.usage(), Usage::Cache | Usage::Pubsub));
     let mut stores = blueprint
         .postgres
         .iter()

@@ -41,7 +41,7 @@ fn find_stores_without_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
     let kept = blueprint
         .redis
         .iter()
-        .filter(|redis| !matches!(redis.spec.usage, Usage::Cache | Usage::Pubsub));
+        .filter(|redis| !matches!(redis.spec.usage(), Usage::Cache | Usage::Pubsub));
     let postgres = blueprint
         .postgres
         .iter()

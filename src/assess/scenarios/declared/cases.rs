@@ -17,7 +17,7 @@ use crate::assess::survival::declared::{DECLARED, DeclaredRecovery, declared_rec
 use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::time::Time;
 use crate::blueprint::Region;
-use crate::blueprint::declared_stores::RunBy;
+use crate::blueprint::raw::declared_stores::RunBy;
 use crate::path;
 
 const SUBJECT: &str = "stores";

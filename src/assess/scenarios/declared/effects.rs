@@ -20,8 +20,10 @@ use crate::assess::survival::declared::{CopySearch, DECLARED, refused_settings};
 use crate::assess::survival::volumes::{VolumeFault, volume_requirement};
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::Service;
-use crate::blueprint::declared_stores::{FailoverMode, HelperRole, MemberVolume, ReplicationMode, RunBy, SpreadRule};
 use crate::blueprint::offer::Replacement;
+use crate::blueprint::raw::declared_stores::{
+    FailoverMode, HelperRole, MemberVolume, ReplicationMode, RunBy, SpreadRule,
+};
 use crate::plan::pod_volumes::pod_volumes;
 
 const SPREAD_FIX: &str = "run three instances, one in each zone";

@@ -35,9 +35,9 @@ impl Resolver<'_> {
         let spec = self.spec;
         let ingress = path!["edge", "ingress"];
         let mut public = services.iter().filter(|service| service.is_public());
-        if spec.edge.ingress != raw::Ingress::GoogleGlobal {
+        if spec.edge.ingress() != raw::Ingress::GoogleGlobal {
             let unrouted = public
-                .find(|candidate| spec.creates_cloud_run(&candidate.spec) && spec.edge.ingress != raw::Ingress::None);
+                .find(|candidate| spec.creates_cloud_run(&candidate.spec) && spec.edge.ingress() != raw::Ingress::None);
             self.problems.extend(unrouted.map(|service| {
                 let title = format!("no load balancer routes to `{}`", service.name);
                 Diagnostic::warning("BP475", Place::Key(path!["services", &service.name, "route"]), title)
@@ -154,7 +154,7 @@ impl Resolver<'_> {
             let written = [
                 ("failover", record.failover.is_some()),
                 ("gate", record.gate.is_some()),
-                ("health", is_changed(&record.health)),
+                ("health", !record.health.has_default_values()),
             ];
             self.reject_ineffective_fields(&at, &written, why);
             if !hosts.contains(host.as_str()) {
@@ -202,10 +202,19 @@ impl Resolver<'_> {
             );
         }
         let why = "Cloud Monitoring collects the metrics and sends the notifications itself";
+        // `check_existing_alertmanager` reports `existing`, and `defaults` alone adds no exporter.
+        let alertmanager = raw::Alertmanager {
+            existing: None,
+            ..monitoring.alertmanager.clone()
+        };
+        let exporters = raw::Exporters {
+            defaults: None,
+            ..monitoring.exporters.clone()
+        };
         let written = [
             ("prometheus", is_changed(&monitoring.prometheus)),
-            ("alertmanager", is_changed(&monitoring.alertmanager)),
-            ("exporters", is_changed(&monitoring.exporters)),
+            ("alertmanager", is_changed(&alertmanager)),
+            ("exporters", is_changed(&exporters)),
         ];
         self.reject_ineffective_fields(&path!["monitoring"], &written, why);
         let operations = &spec.operations;

@@ -75,7 +75,7 @@ impl Resolver<'_> {
             (path!["monitoring", "provider"], spec.cloud_monitoring().is_some()),
             (
                 path!["edge", "ingress"],
-                spec.edge.ingress == raw::Ingress::GoogleGlobal,
+                spec.edge.ingress() == raw::Ingress::GoogleGlobal,
             ),
         ];
         for (at, _) in features.into_iter().filter(|(_, is_used)| *is_used) {

@@ -38,12 +38,7 @@ impl Resolver<'_> {
         let Some(image) = spec.image.as_ref().map(raw::Image::as_str) else {
             return;
         };
-        let pulled = |region: &String| match self
-            .extensions
-            .regions
-            .get(region)
-            .and_then(|it| it.mirrored_image(image))
-        {
+        let pulled = |region: &String| match self.spec.written_region(region).and_then(|it| it.mirrored_image(image)) {
             Some((from, address)) => (address, path!["regions", region, "registries", from.as_str()]),
             None => (image.to_owned(), at.key("image")),
         };
@@ -114,7 +109,7 @@ impl Resolver<'_> {
             ("disruption", spec.disruption != 1),
             ("toleration", spec.toleration.is_some()),
             ("shutdown", is_changed(&spec.shutdown)),
-            ("security", is_changed(&spec.security)),
+            ("security", !spec.security.has_default_values()),
         ];
         self.reject_ineffective_fields(
             &at,
@@ -123,6 +118,7 @@ impl Resolver<'_> {
         );
         let scraped = raw::Metrics {
             fallbacks: None,
+            enabled: None,
             ..spec.metrics.clone()
         };
         self.reject_ineffective_fields(

@@ -1,6 +1,5 @@
 //! The limits of Memorystore (F-MS-151) and of Cloud Storage.
 
-use super::is_changed;
 use crate::blueprint::google::{self, GIB};
 use crate::blueprint::raw;
 use crate::blueprint::resolve::Resolver;
@@ -33,7 +32,7 @@ impl Resolver<'_> {
                 .fix("set `instance: {id: ID}` with a shorter id"),
             );
         }
-        let least = if store.replicas_per_shard > 1 { 5 } else { 1 };
+        let least = if store.replicas_per_shard() > 1 { 5 } else { 1 };
         if !store.memory.get().is_multiple_of(GIB) || !(least..=300).contains(&(store.memory.get() / GIB)) {
             let why =
                 "Memorystore offers 1 to 300 GiB in whole GiB, and needs at least 5 GiB with more than one replica";
@@ -44,7 +43,7 @@ impl Resolver<'_> {
         let tls = store.tls.as_ref();
         let written = [
             ("readerEndpoint", store.reader_endpoint.is_some()),
-            ("ports", is_changed(&store.ports)),
+            ("ports", !store.ports.has_default_values()),
             ("auth.application", store.auth.application.is_some()),
             ("tls.secret", tls.is_some_and(|tls| tls.secret.is_some())),
             (
@@ -87,7 +86,7 @@ impl Resolver<'_> {
                     "Memorystore replaces one plain file each time",
                     "name a destination without `immutable` and without a passphrase",
                 )
-            } else if self.extensions.destination(name).is_in_other_account() {
+            } else if destination.is_in_other_account() {
                 (
                     "this destination cannot take exports",
                     "Terraform must configure versioning and access for its bucket",

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::directory;
 use crate::blueprint::Blueprint;
-use crate::blueprint::migration::MigrationSource;
+use crate::blueprint::raw::migration::MigrationSource;
 use crate::cli::commands::rendering;
 use crate::cli::{Failure, inputs};
 use crate::procedure::intent::RollbackTarget;

@@ -250,7 +250,7 @@ impl NeededStore {
             object: redis.is_self_hosted().then(|| redis.object()),
             has_chosen_name: false,
             engine: EngineHint::Redis,
-            is_cache: matches!(redis.spec.usage, raw::Usage::Cache | raw::Usage::Pubsub),
+            is_cache: matches!(redis.spec.usage(), raw::Usage::Cache | raw::Usage::Pubsub),
         }
     }
 }

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::conversion::Misfit;
-use crate::blueprint::declared_stores::RunBy;
+use crate::blueprint::raw::declared_stores::RunBy;
 use crate::import::draft::ImportedStore;
 use crate::import::objects::NamespaceObjects;
 use crate::import::placeholders::{UNKNOWN_VALUE, holds_placeholder};

@@ -8,7 +8,7 @@ use super::dump_targets::DumpTargets;
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
 use super::possible::{BackupReach, PossibleBackup};
 use super::unread::STATE_AGE;
-use crate::blueprint::doubts::Doubt;
+use crate::blueprint::raw::doubts::Doubt;
 use crate::blueprint::units::Duration;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};

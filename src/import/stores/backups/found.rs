@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::blueprint::declared_stores::DeclaredBackup;
+use crate::blueprint::raw::declared_stores::DeclaredBackup;
 use crate::import::objects::NamespaceObjects;
 use crate::import::origins::Origin;
 use crate::knowledge::backup_timing::{BackupTiming, ScheduleDialect};

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 pub(super) use self::unread::find_claims;
 use super::lasting_volumes::lasting_volumes;
 use crate::blueprint::raw::Name;
-use crate::blueprint::volume_claims::VolumeBackup;
+use crate::blueprint::raw::volume_claims::VolumeBackup;
 use crate::import::draft::Draft;
 use crate::import::naming::unique_name;
 use crate::import::objects::NamespaceObjects;

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
 use super::longhorn::has_other_driver;
 use super::subjects::BackupSubjects;
-use crate::blueprint::declared_stores::MemberVolume;
+use crate::blueprint::raw::declared_stores::MemberVolume;
 use crate::import::draft::Draft;
 use crate::import::objects::NamespaceObjects;
 use crate::import::origins::Origin;

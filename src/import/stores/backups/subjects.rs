@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::found::BackupSubject;
-use crate::blueprint::declared_stores::MemberVolume;
+use crate::blueprint::raw::declared_stores::MemberVolume;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::NamespaceObjects;
 use crate::import::stores::charts::server::StoreServer;

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
-use crate::blueprint::declared_stores::MemberVolume;
+use crate::blueprint::raw::declared_stores::MemberVolume;
+use crate::blueprint::raw::volume_claims::VolumeScope;
 use crate::blueprint::units::Duration;
-use crate::blueprint::volume_claims::VolumeScope;
 use crate::import::draft::Draft;
 use crate::import::naming::is_name;
 use crate::import::objects::{NamespaceObjects, str_or_empty};

@@ -1,7 +1,7 @@
 //! Names the field behind each part of a store that workloads run, and the change to advise.
 
 use super::group::{ServerGroup, runs_patroni};
-use crate::blueprint::declared_stores::{FailoverMode, ReplicationMode, RunBy};
+use crate::blueprint::raw::declared_stores::{FailoverMode, ReplicationMode, RunBy};
 use crate::import::origins::Origin;
 use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::redis_clients::AdvisedTopology;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::server::StoreServer;
-use crate::blueprint::declared_stores::{DeclaredStore, FailoverMode, MemberVolume, ReplicationMode};
 use crate::blueprint::raw::Name;
+use crate::blueprint::raw::declared_stores::{DeclaredStore, FailoverMode, MemberVolume, ReplicationMode};
 use crate::import::origins::Origin;
 use crate::import::stores::host_index::HostIndex;
 use crate::knowledge::engines::EngineFamily;

@@ -13,10 +13,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::host_index::HostIndex;
 use super::lasting_volumes::lasting_volumes;
-use crate::blueprint::declared_stores::{FailoverMode, HelperRole, SpreadRule, StoreHelper, StoreSpread};
-use crate::blueprint::doubts::Doubt;
 use crate::blueprint::raw::Name;
-use crate::blueprint::volume_claims::own_claim_name;
+use crate::blueprint::raw::declared_stores::{FailoverMode, HelperRole, SpreadRule, StoreHelper, StoreSpread};
+use crate::blueprint::raw::doubts::Doubt;
+use crate::blueprint::raw::volume_claims::own_claim_name;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::NamespaceObjects;
 use crate::import::origins::{Origin, Origins, helm_release};

@@ -1,8 +1,8 @@
 //! Reads the replication and failover of PostgreSQL in plain workloads.
 
 use super::group::{ServerGroup, runs_patroni};
-use crate::blueprint::declared_stores::{FailoverMode, ReplicationMode, RunBy};
 use crate::blueprint::postgres_settings::parse_bool;
+use crate::blueprint::raw::declared_stores::{FailoverMode, ReplicationMode, RunBy};
 use crate::blueprint::units::Duration;
 use crate::scan::containers::ServerSettings;
 

@@ -1,7 +1,7 @@
 //! Reads the settings that the catalog names for an engine: those that prove a quorum, and those that unseal it.
 
 use super::group::ServerGroup;
-use crate::blueprint::declared_stores::{FailoverMode, RunBy};
+use crate::blueprint::raw::declared_stores::{FailoverMode, RunBy};
 use crate::import::stores::conversion::replication_mode;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::containers::command_line;

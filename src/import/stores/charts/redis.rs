@@ -1,8 +1,8 @@
 //! Reads the persistence, Sentinels and shards of Redis and Valkey in plain workloads.
 
 use super::group::ServerGroup;
-use crate::blueprint::declared_stores::{FailoverMode, MemberVolume, ReplicationMode, RunBy};
-use crate::blueprint::doubts::Doubt;
+use crate::blueprint::raw::declared_stores::{FailoverMode, MemberVolume, ReplicationMode, RunBy};
+use crate::blueprint::raw::doubts::Doubt;
 use crate::blueprint::raw::{AppendFsync, Persistence};
 use crate::blueprint::units::Duration;
 use crate::import::stores::redis_settings::{LIMIT_LAG, MAX_LAG, MIN_REPLICAS, RejectedDirective, apply_write_limit};

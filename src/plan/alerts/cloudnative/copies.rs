@@ -13,7 +13,7 @@ use super::{
     UNFLUSHED, UNSENT, cnpg_clusters,
 };
 use crate::blueprint::cloudnative::REPLICATION;
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{Monitoring, PostgresBackup, Scenario, Severity};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Postgres, names};
@@ -93,7 +93,7 @@ fn standbys_missing_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
 /// The severity and threshold of ReplicationLag, and the reason for them.
 pub(in crate::plan::alerts) fn allowed_lag(cluster: &MonitoredCnpg<'_>) -> (Severity, Duration, String) {
     const NAME: &str = "ReplicationLag";
-    if cluster.spec.spec.replication.is_synchronous() {
+    if cluster.spec.spec.replication().is_synchronous() {
         let context = &cluster.context;
         let why = "30 s: commits wait for a standby, so its lag only delays a failover";
         return (

@@ -89,8 +89,8 @@ fn server_down_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
 
 fn sync_standby_alert(cluster: &MonitoredCnpg<'_>) -> Option<AlertRule> {
     let spec = &cluster.spec.spec;
-    let wanted = spec.replication.is_synchronous().then_some(spec.synchronous_nodes)?;
-    let consequence = match spec.replication {
+    let wanted = spec.replication().is_synchronous().then_some(spec.synchronous_nodes)?;
+    let consequence = match spec.replication() {
         Replication::SynchronousStrict => "Writes are blocked: every commit waits until a standby is back.",
         _ => "The primary goes on with fewer copies, or alone. If it fails now, confirmed writes may be lost.",
     };

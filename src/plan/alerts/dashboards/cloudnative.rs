@@ -91,7 +91,7 @@ fn standby_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
     if local == 0 {
         return Vec::new();
     }
-    let needed = if spec.replication.is_synchronous() {
+    let needed = if spec.replication().is_synchronous() {
         spec.synchronous_nodes as usize
     } else {
         1

@@ -53,7 +53,7 @@ pub(crate) fn readiness_panels(context: &AlertContext<'_>, store: &Redis) -> Vec
         &zones,
         nodes.len(),
     ));
-    let replicas = store.spec.replicas_per_shard as usize;
+    let replicas = store.spec.replicas_per_shard() as usize;
     if replicas > 0 {
         let connected = format!("{} and on (instance) {primary}", scope.metric("redis_connected_slaves"));
         let fewest = format!("min({connected}) and count({primary}) >= {shards}");

@@ -190,7 +190,7 @@ pub(crate) fn render_first_boot(out: &mut HostOutput<'_, '_, '_>, host: &Patroni
         versions: required_versions(site, host),
         postgres: host.member.as_ref().map(|m| PostgresBinary {
             program: format!("{}/postgres", m.bin),
-            version: site.cluster.spec.version,
+            version: site.cluster.spec.version(),
         }),
         standbys: expected_standbys(site, host),
         files: needed_files(site, host),
@@ -335,7 +335,7 @@ fn required_versions(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<MinV
 /// `None` if the cluster has no synchronous standbys (F-PT-17).
 fn expected_standbys(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<Standbys> {
     let spec = &site.cluster.spec;
-    let (role, replication) = match spec.replication {
+    let (role, replication) = match spec.replication() {
         Replication::Asynchronous => return None,
         Replication::Synchronous => ("sync_standby", "synchronous"),
         Replication::SynchronousStrict => ("sync_standby", "synchronous-strict"),
@@ -501,7 +501,7 @@ fn build_page(site: &PatroniHostSite<'_>) -> PatroniHostReadme {
         certificates: site.certificate_dir(),
         has_pool: site.cluster.has_pool(),
         holds_clients: site.cluster.holds_clients(),
-        version: spec.version,
+        version: spec.version(),
         versions: site.hosts.iter().flat_map(|host| required_versions(site, host)).fold(
             Vec::new(),
             |mut all, needed| {
@@ -546,7 +546,7 @@ fn build_page(site: &PatroniHostSite<'_>) -> PatroniHostReadme {
             .is_some_and(|b| b.from == Some(BackupSource::Primary)),
         primary_region: site.cluster.primary_region.clone(),
         first: site.members.first().map(|m| m.name.clone()).unwrap_or_default(),
-        synchronous: spec.replication.is_synchronous(),
+        synchronous: spec.replication().is_synchronous(),
         subscriber_script: site.role == PostgresRole::Subscriber,
         passfile: subscription_fields(site).map(|fields| format!("{fields}:PASSWORD")),
         streams: standby_regions.is_some_and(|c| c.mode == CrossRegionMode::StreamingStandby),

@@ -225,7 +225,7 @@ fn haproxy_config(site: &PatroniHostSite<'_>, host: &PatroniHost, router: &Route
 
 /// The Patroni endpoint that returns 200 on a synchronous standby (F-PT-10). A standby cluster has none (F-PT-17).
 pub(crate) fn sync_check(site: &PatroniHostSite<'_>) -> Option<&'static str> {
-    match site.cluster.spec.replication {
+    match site.cluster.spec.replication() {
         _ if site.role == PostgresRole::Standby => None,
         raw::Replication::Asynchronous => None,
         raw::Replication::Synchronous | raw::Replication::SynchronousStrict => Some("/sync"),

@@ -93,7 +93,7 @@ fn member_guards(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<[Unit
     let arguments = [
         join_path(&host.config, "patroni.yml"),
         member.data.clone(),
-        site.cluster.spec.version.to_string(),
+        site.cluster.spec.version().to_string(),
     ];
     Some([
         UnitAction::new(InstallStage::Patroni, "same_data", unit).with_args(arguments),
@@ -127,7 +127,7 @@ fn required_packages(site: &PatroniHostSite<'_>, program: Program) -> Vec<HostPa
             ]
         }
         Program::Patroni => {
-            let version = cluster.spec.version;
+            let version = cluster.spec.version();
             let server = format!("postgresql-{version}");
             let patroni = supported(OutsideProgram::Patroni);
             let mut all = vec![

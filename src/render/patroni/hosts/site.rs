@@ -185,7 +185,7 @@ impl<'a> PatroniHostSite<'a> {
     /// PostgreSQL 15).
     pub(crate) fn sslmode(&self) -> &'static str {
         let addresses = self.members.iter().map(|m| m.address.as_str());
-        if self.cluster.spec.version < 15 && addresses.clone().any(|a| a.parse::<IpAddr>().is_ok()) {
+        if self.cluster.spec.version() < 15 && addresses.clone().any(|a| a.parse::<IpAddr>().is_ok()) {
             "verify-ca"
         } else {
             "verify-full"

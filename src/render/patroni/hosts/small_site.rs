@@ -65,7 +65,7 @@ pub(crate) fn small_site(site: &PatroniHostSite<'_>) -> Option<SmallSite> {
         voters: site.etcd.len(),
         members: site.members.len(),
         failsafe: spec.failover.failsafe,
-        strict: spec.replication == Replication::SynchronousStrict,
+        strict: spec.replication() == Replication::SynchronousStrict,
         entries,
         has_list,
     })

@@ -46,7 +46,7 @@ pub(super) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
     let context = MajorUpgradeScript {
         common: base_context(site, member),
         cluster: &site.cluster.name,
-        version: site.cluster.spec.version,
+        version: site.cluster.spec.version(),
         superuser: dcs::SUPERUSER,
         stanza: site
             .cluster
@@ -147,7 +147,7 @@ fn build_page<'a>(site: &'a PatroniHostSite<'a>, assessed: &Assessed<'_>) -> Pat
         region: &site.region.name,
         primary_region: &cluster.primary_region,
         primary: site.role == PostgresRole::Primary,
-        version: spec.version,
+        version: spec.version(),
         account: &spec.account,
         unit: names::postgres_unit(&cluster.name, ""),
         hosts: site.hosts.iter().map(host_row).collect(),
@@ -160,7 +160,7 @@ fn build_page<'a>(site: &'a PatroniHostSite<'a>, assessed: &Assessed<'_>) -> Pat
         backup: spec.backup.is_some(),
         pool: cluster.has_pool(),
         holds_clients: cluster.holds_clients(),
-        strict: spec.replication == Replication::SynchronousStrict,
+        strict: spec.replication() == Replication::SynchronousStrict,
         watchdog: !matches!(spec.failover.watchdog, Watchdog::Disabled),
         fixed_data: site.members.iter().any(|member| has_explicit_dirs(site, member).0),
         fixed_bin: site.members.iter().any(|member| has_explicit_dirs(site, member).1),

@@ -229,7 +229,7 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) -> Opt
         &MemberStartScript {
             versions: needed,
             initdb,
-            major: spec.version,
+            major: spec.version(),
             bin: site.bin_dir(),
             data: site.data_dir(),
         },

@@ -124,7 +124,7 @@ pub(super) fn render_readme(site: &PatroniPodSite<'_>, jobs: &mut Jobs) {
 
 /// The role that `patronictl list` shows for a synchronous standby, if there are any.
 pub(super) fn sync_role_name(site: &PatroniPodSite<'_>) -> Option<&'static str> {
-    let word = match site.cluster.spec.replication {
+    let word = match site.cluster.spec.replication() {
         Replication::Asynchronous => return None,
         Replication::Synchronous | Replication::SynchronousStrict => "Sync Standby",
         Replication::Quorum => "Quorum Standby",
@@ -135,7 +135,7 @@ pub(super) fn sync_role_name(site: &PatroniPodSite<'_>) -> Option<&'static str> 
 /// Describes the writes that are lost with the primary.
 fn describe_data_loss(site: &PatroniPodSite<'_>) -> String {
     let failover = &site.cluster.spec.failover;
-    match site.cluster.spec.replication {
+    match site.cluster.spec.replication() {
         _ if site.role == PostgresRole::Standby => {
             "writes not yet streamed when this region was promoted; it accepts no writes before promotion".to_owned()
         }
@@ -212,7 +212,7 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
         etcd_selector: selector(PatroniPart::Consensus),
         leader_word: if standby { "Standby Leader" } else { "Leader" },
         sync_word,
-        sync_rule: match spec.replication {
+        sync_rule: match spec.replication() {
             Replication::SynchronousStrict => "replication: synchronous-strict: they wait",
             _ => "they continue without a standby after a few seconds",
         },
@@ -231,7 +231,7 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
         archive_timeout: spec
             .backup
             .as_ref()
-            .map(|b| b.archive_timeout.to_string())
+            .map(|b| b.archive_timeout().to_string())
             .unwrap_or_default(),
         loop_wait: spec.failover.loop_wait.to_string(),
         slot_wal: dcs::max_slot_wal_size(cluster).to_string(),

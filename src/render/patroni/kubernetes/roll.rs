@@ -71,7 +71,7 @@ pub(super) fn render_script(
         deployments,
         holds_clients: switchover::has_script(site),
         standbys: standby_regions(site),
-        version: cluster.spec.version.to_string(),
+        version: cluster.spec.version().to_string(),
         rest: format!("{}://127.0.0.1:{}", site.scheme(), cluster.spec.ports.rest),
         bin: site.bin_dir(),
         data: site.data_dir(),

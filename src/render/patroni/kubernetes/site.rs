@@ -204,12 +204,13 @@ impl<'a> PatroniPodSite<'a> {
     pub(super) fn data_dir(&self) -> String {
         format!(
             "/var/lib/postgresql/{}/{}",
-            self.cluster.spec.version, self.cluster.name
+            self.cluster.spec.version(),
+            self.cluster.name
         )
     }
 
     pub(super) fn bin_dir(&self) -> String {
-        format!("/usr/lib/postgresql/{}/bin", self.cluster.spec.version)
+        format!("/usr/lib/postgresql/{}/bin", self.cluster.spec.version())
     }
 
     /// Images of exporters.

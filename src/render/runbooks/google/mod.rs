@@ -39,7 +39,7 @@ fn page_context<T>(blueprint: &Blueprint, subject: T) -> GooglePageContext<'_, T
         regions: blueprint.regions.iter().map(|region| region.name.as_str()).collect(),
         reserves: blueprint.spec.reserve_regions.keys().map(String::as_str).collect(),
         lost: regions::page_prefix(blueprint),
-        has_balancer: blueprint.spec.edge.ingress == raw::Ingress::GoogleGlobal,
+        has_balancer: blueprint.spec.edge.ingress() == raw::Ingress::GoogleGlobal,
         has_alerts: blueprint.spec.cloud_monitoring().is_some(),
         recovery: None,
         it: subject,
@@ -110,10 +110,10 @@ fn memorystore_view<'a>(blueprint: &'a Blueprint, store: &'a Redis) -> Memorysto
             .filter(|region| store.in_region(region))
             .map(|region| region.name.as_str())
             .collect(),
-        has_replica: store.spec.replicas_per_shard > 0,
-        has_readers: store.spec.replicas_per_shard > 1,
-        is_pubsub: store.spec.usage == raw::Usage::Pubsub,
-        keeps_keys: matches!(store.spec.usage, raw::Usage::Sessions | raw::Usage::Queue),
+        has_replica: store.spec.replicas_per_shard() > 0,
+        has_readers: store.spec.replicas_per_shard() > 1,
+        is_pubsub: store.spec.usage() == raw::Usage::Pubsub,
+        keeps_keys: matches!(store.spec.usage(), raw::Usage::Sessions | raw::Usage::Queue),
         exports: export.map(|target| {
             (
                 format!("gs://{}/{}", target.bucket, target.directory),
@@ -158,7 +158,7 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
             scenarios,
         ));
     }
-    if blueprint.spec.edge.ingress == raw::Ingress::GoogleGlobal {
+    if blueprint.spec.edge.ingress() == raw::Ingress::GoogleGlobal {
         let symptom = Some("The regions work, but clients cannot connect.");
         all.push(guide(
             "google-balancer.md".into(),
@@ -217,7 +217,7 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         );
         jobs.push(file, &page_context(blueprint, memorystore_view(blueprint, redis)));
     }
-    if blueprint.spec.edge.ingress == raw::Ingress::GoogleGlobal {
+    if blueprint.spec.edge.ingress() == raw::Ingress::GoogleGlobal {
         let edge = GoogleBalancerView {
             hosts: services_by_host(blueprint).into_keys().collect(),
             zone: blueprint.spec.cloud_dns().map(google::managed_zone),

@@ -33,7 +33,7 @@ fn add_global_cluster(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres, versio
 /// A global database needs a minor version, which the blueprint lacks. The validation ties it to the major one.
 fn add_version_variable(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) -> Expr {
     let item = site.store.item_ref();
-    let major = cluster.spec.version;
+    let major = cluster.spec.version();
     let description = format!("{item}: the exact version, {major}.MINOR. Every region needs the same.");
     let variable = HclBlock::variable(&format!("{}_version", site.name), "string", &description);
     let check = HclBlock::new("validation")
@@ -49,7 +49,7 @@ fn add_version_variable(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) -> E
 }
 
 pub(super) fn add_cluster(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) {
-    let major = cluster.spec.version;
+    let major = cluster.spec.version();
     let region = site.region.aws_region();
     let version = if site.store.is_replicated() {
         add_version_variable(site, cluster)

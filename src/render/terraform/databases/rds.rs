@@ -30,7 +30,7 @@ pub(super) fn add_instance(site: &mut AwsStoreBuilder<'_>, blueprint: &Blueprint
     } else {
         instance
             .set("engine", "postgres")
-            .set("engine_version", cluster.spec.version.to_string())
+            .set("engine_version", cluster.spec.version().to_string())
             .set("db_name", &cluster.database)
             .set("username", "postgres")
             .set(
@@ -43,7 +43,7 @@ pub(super) fn add_instance(site: &mut AwsStoreBuilder<'_>, blueprint: &Blueprint
     let days = site
         .store
         .retention_days()
-        .filter(|_| !site.is_copy() || cluster.spec.version >= 14);
+        .filter(|_| !site.is_copy() || cluster.spec.version() >= 14);
     let instance = instance
         .set("apply_immediately", site.apply_immediately())
         .set("allow_major_version_upgrade", site.allow_major_upgrade())

@@ -39,7 +39,7 @@ impl MemorystoreInstance<'_> {
             ("HOST", self.attribute("host")),
             ("PORT", Expr::call("tostring", [self.attribute("port")])),
         ];
-        if self.store.spec.replicas_per_shard > 1 {
+        if self.store.spec.replicas_per_shard() > 1 {
             all.push(("READER_HOST", self.attribute("read_endpoint")));
         }
         if self.store.spec.tls.is_some() {
@@ -121,12 +121,12 @@ pub(crate) fn add_instance<'a>(
     let region = &site.region.name;
     let spec = &store.spec;
     let at = path!["redis", &store.name];
-    let has_readers = spec.replicas_per_shard > 1;
+    let has_readers = spec.replicas_per_shard() > 1;
     let eviction = serde_json::json!(store.eviction)
         .as_str()
         .unwrap_or_default()
         .to_owned();
-    let keeps_keys = matches!(spec.usage, raw::Usage::Sessions | raw::Usage::Queue);
+    let keeps_keys = matches!(spec.usage(), raw::Usage::Sessions | raw::Usage::Queue);
     let snapshots = HclBlock::new("persistence_config")
         .with_comment("Only Memorystore itself can load this snapshot, when all nodes have failed.")
         .set("persistence_mode", "RDB")
@@ -137,7 +137,7 @@ pub(crate) fn add_instance<'a>(
         .set("region", region)
         .set(
             "tier",
-            if spec.replicas_per_shard == 0 {
+            if spec.replicas_per_shard() == 0 {
                 "BASIC"
             } else {
                 "STANDARD_HA"
@@ -145,7 +145,7 @@ pub(crate) fn add_instance<'a>(
         )
         .set("memory_size_gb", spec.memory.get() / GIB)
         .set_optional("read_replicas_mode", has_readers.then_some("READ_REPLICAS_ENABLED"))
-        .set_optional("replica_count", has_readers.then_some(spec.replicas_per_shard))
+        .set_optional("replica_count", has_readers.then_some(spec.replicas_per_shard()))
         .set("redis_version", "REDIS_7_2")
         .set(
             "authorized_network",

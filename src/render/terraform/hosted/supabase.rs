@@ -60,7 +60,7 @@ pub(super) fn add_project(blueprint: &Blueprint, roots: &mut Roots) {
     root.settings
         .insert("supabase_daily_backups", (spec.plan != SupabasePlan::Free).into());
     root.settings
-        .extend(database.map(|db| ("supabase_version", db.version.to_string().into())));
+        .extend(database.map(|db| ("supabase_version", db.version().to_string().into())));
     root.settings.extend(
         spec.pooler
             .as_ref()

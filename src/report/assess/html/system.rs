@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use crate::blueprint::pod_place::PodPlace;
+use crate::blueprint::raw::pod_place::PodPlace;
 use crate::blueprint::{Blueprint, ItemRef, raw};
 use crate::document::Step;
 use crate::plan::running_pods::RunningPods;

@@ -17,8 +17,8 @@ use crate::assess::scenarios::{
     BAD_DEPLOYMENT, DATA_CORRUPTION, NODE_LOSS, OVERLOAD, PROCESS_HANG, ZONE_LOSS, separating_field,
 };
 use crate::assess::time::Bound;
-use crate::blueprint::declared_stores::FailoverMode;
-use crate::blueprint::declared_stores::{MemberVolume, SpreadRule};
+use crate::blueprint::raw::declared_stores::FailoverMode;
+use crate::blueprint::raw::declared_stores::{MemberVolume, SpreadRule};
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::document::Path;
 use crate::plan::pod_profile::PodDomain;

@@ -8,7 +8,9 @@ use serde::Serialize;
 use super::objects::{ObjectNames, SourceField, bare_name};
 use super::points::name_items;
 use crate::assess::members::{count_members, count_replicas};
-use crate::blueprint::declared_stores::{DeclaredBackup, DeclaredStore, FailoverMode, ReplicationMode, UNREAD_BACKUP};
+use crate::blueprint::raw::declared_stores::{
+    DeclaredBackup, DeclaredStore, FailoverMode, ReplicationMode, UNREAD_BACKUP,
+};
 use crate::blueprint::{Blueprint, ItemRef, Service};
 use crate::path;
 use crate::plan::pod_volumes::pod_volumes;
@@ -182,7 +184,7 @@ pub(super) fn list_stores(
             let backups = join_backups(backups.into_iter().flatten(), NONE_FOUND);
             all.push(RecognisedStore {
                 engine: None,
-                members: count_replicas(blueprint, service),
+                members: count_replicas(service),
                 replication: "unknown".to_owned(),
                 shown_backups: backups.clone(),
                 backups,

@@ -6,7 +6,7 @@ use crate::assess::members::{count_members, count_replicas};
 use crate::assess::requirement::RequirementStatus;
 use crate::assess::scenarios::DATA_CORRUPTION;
 use crate::assess::time::{Bound, Millis};
-use crate::blueprint::declared_stores::{DeclaredStore, MemberVolume, ReplicationMode};
+use crate::blueprint::raw::declared_stores::{DeclaredStore, MemberVolume, ReplicationMode};
 use crate::blueprint::raw::{BrokerKind, ServicePlatform, Usage, WorkloadKind};
 use crate::blueprint::{Blueprint, ItemRef, Service};
 use crate::import::origins::LocatedOrigins;
@@ -156,7 +156,7 @@ fn classify_item(blueprint: &Blueprint, item: &str) -> (&'static str, DataKind) 
     match ItemRef::parse(item) {
         Some(ItemRef::Service(_)) => ("workload", DataKind::Stateless),
         Some(ItemRef::Postgres(_)) => ("PostgreSQL", DataKind::Database),
-        Some(ItemRef::Redis(name)) => match spec.redis.get(name).map(|redis| redis.usage) {
+        Some(ItemRef::Redis(name)) => match spec.redis.get(name).map(|redis| redis.usage()) {
             Some(Usage::Queue) => ("Redis", DataKind::Durable),
             Some(Usage::Cache) => ("Redis cache", DataKind::Transient),
             Some(Usage::Sessions | Usage::Pubsub) | None => ("Redis", DataKind::Transient),
@@ -260,7 +260,7 @@ fn workload_replicas(blueprint: &Blueprint, name: &str) -> String {
     if kind == Some(WorkloadKind::DaemonSet) {
         "per node".to_owned()
     } else {
-        count_replicas(blueprint, service).map_or_else(|| "unknown".to_owned(), |count| count.to_string())
+        count_replicas(service).map_or_else(|| "unknown".to_owned(), |count| count.to_string())
     }
 }
 
@@ -282,7 +282,7 @@ fn designed_replicas(blueprint: &Blueprint, item: &str) -> String {
             .spec
             .redis
             .get(name)
-            .map(|store| store.replicas_per_shard as usize + 1),
+            .map(|store| store.replicas_per_shard() as usize + 1),
         (None, Some(ItemRef::Service(name))) => return workload_replicas(blueprint, name),
         (None, _) => None,
     };

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::blueprint::Blueprint;
-use crate::blueprint::declared_stores::DeclaredBackup;
-use crate::blueprint::doubts::Doubt;
+use crate::blueprint::raw::declared_stores::DeclaredBackup;
+use crate::blueprint::raw::doubts::Doubt;
 use crate::report::assess::words;
 
 /// The doubts about the usable backups of one datastore. A backup without any doubt makes the others harmless.

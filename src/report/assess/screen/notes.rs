@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::assess::scenarios::{REDIS_PRIMARY, REGION_LOSS};
 use crate::assess::time::Bound;
-use crate::blueprint::accepted_risks::AcceptedRisk;
+use crate::blueprint::raw::accepted_risks::AcceptedRisk;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::import::Imported;
 use crate::knowledge::catalog::catalog;

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::ListedBackup;
-use crate::blueprint::declared_stores::DeclaredBackup;
+use crate::blueprint::raw::declared_stores::DeclaredBackup;
 use crate::import::naming::is_name;
 use crate::import::stores::object_store::locate_endpoint;
 use crate::knowledge::catalog::rows::LogUpload;

@@ -6,7 +6,7 @@ use super::super::operators::{CERT_MANAGER, CNPG, KNOWN_OPERATORS, KnownOperator
 use super::super::result::{ReadyResult, ReadyTopic};
 use super::apis::UnservedKinds;
 use super::check::{ClusterCheck, access_advice};
-use crate::blueprint::cluster_spec::KeptGroup;
+use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::knowledge::image::{ImageName, image_program};
 use crate::kubernetes::tree::ObjectTree;
 use crate::plan::versions::{OutsideProgram, VersionSupport};

@@ -1,30 +1,10 @@
 //! The field `redis.NAME.layout`, which keeps the nodes of a deployed Redis in their shards and zones.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::fmt;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
-
-use super::raw;
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default)]
-pub(crate) struct RedisExtensions {
-    /// The nodes that keep their shard and zone, by region. Each shard is a list that starts with its primary. A node
-    /// is `NUMBER@ZONE` on Kubernetes, or the name of a host. `hagen render` and `hagen diff` print this field when an
-    /// edit would move a node. Default: derived from `shards`, `replicasPerShard` and the order of the zones.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("examples" = [{"us-east-1": [["0@us-east-1a", "3@us-east-1b"]]}]))]
-    pub(crate) layout: BTreeMap<String, Vec<ShardEntries>>,
-    /// HAProxy, which gives clients without Sentinel support one address that leads to the primary. It requires
-    /// `topology: sentinel` on Kubernetes.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [{"enabled": false}]))]
-    pub(crate) router: Option<super::redis_access::RedisRouter>,
-    pub(crate) auth: super::redis_access::RedisAuthExtensions,
-}
 
 /// The nodes of one shard, starting with its primary.
 pub(crate) type ShardEntries = Vec<LayoutEntry>;
@@ -44,9 +24,9 @@ impl LayoutEntry {
     ///
     /// Other entries are skipped instead of refused. An environment inherits the layout but may have other zones or
     /// hosts, and so may a region that a recovery rebuilds.
-    pub(crate) fn fits(&self, spec: &raw::Redis, zones: &[String]) -> bool {
+    pub(crate) fn fits(&self, spec: &super::Redis, zones: &[String]) -> bool {
         match self {
-            Self::Pod { zone, .. } => spec.platform == raw::StorePlatform::Kubernetes && zones.contains(zone),
+            Self::Pod { zone, .. } => spec.platform == super::StorePlatform::Kubernetes && zones.contains(zone),
             Self::Host(name) => spec
                 .hosts
                 .get(name.as_str())

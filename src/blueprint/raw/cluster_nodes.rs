@@ -4,8 +4,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::names;
-use super::raw::Fields;
+use super::Fields;
+use crate::blueprint::names;
 use crate::kubernetes::node_selection::{NodeLabel, NodeSelection};
 use crate::kubernetes::tree::array_or_empty;
 

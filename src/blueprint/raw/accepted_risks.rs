@@ -3,16 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::raw::{LINE, prose};
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-pub(crate) struct PolicyExtensions {
-    /// Missed objectives that do not fail `hagen assess`, each for one scenario and item.
-    /// The report shows them as ACCEPTED. They do not affect `hagen check`, which uses only `waive`.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub accept: Vec<AcceptedRisk>,
-}
+use super::{LINE, prose};
 
 /// A missed objective that you accept for a limited time. All fields are required.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]

@@ -7,10 +7,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 
-use super::Region;
 use super::observed_instances::ObservedInstances;
-use super::raw::{Fields, ObjectName};
-use super::units::{Cpu, Duration};
+use super::{Fields, ObjectName};
+use crate::blueprint::units::Cpu;
 use crate::kubernetes::tree::ObjectTree;
 
 /// The fields of a PVC template that would bind production's volume, or fill a new volume with other data.
@@ -82,28 +81,6 @@ pub(crate) struct BackupObject {
     /// More fields of its `spec`. They override the values that hagen derives.
     #[serde(skip_serializing_if = "Fields::is_empty")]
     pub(crate) spec: Fields,
-}
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default)]
-pub(crate) struct ArchiveExtensions {
-    /// With CloudNativePG, the whole path of the archive in the bucket. Default: the destination's `path`, followed by
-    /// `/SYSTEM/cloudnative-pg/CLUSTER`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(
-        regex(pattern = r"^(/|(/[.]{0,2}[A-Za-z0-9_@=-][A-Za-z0-9_@=.-]*)+/?)$"),
-        length(max = 255)
-    )]
-    #[schemars(extend("examples" = ["/cnpg"]))]
-    pub(crate) path: Option<String>,
-    /// With CloudNativePG, the directory below `path` that each region archives to, by region. Generation N appends
-    /// `-gN`. Default: the region's name, or `ID-REGION` with `instance.id`.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("examples" = [{"us-east-1": "shop-db"}]))]
-    pub(crate) server_names: BTreeMap<String, ServerName>,
-    // The released struct cannot tell these two from their defaults.
-    pub(crate) retention: Option<Duration>,
-    pub(crate) archive_timeout: Option<Duration>,
 }
 
 /// The name of a directory in a Barman archive.
@@ -194,14 +171,5 @@ impl CnpgBlock {
     pub(crate) fn node_selector(&self) -> impl Iterator<Item = (&str, &str)> {
         let labels = self.spec.at("affinity.nodeSelector").as_object().into_iter().flatten();
         labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)))
-    }
-
-    /// The allowed nodes in each zone of a region, if the blueprint counts any there.
-    pub(crate) fn counted_nodes<'r>(&self, region: &'r Region) -> Option<BTreeMap<&'r str, usize>> {
-        let zones = region.spec.zones.iter();
-        let counted: BTreeMap<_, _> = zones
-            .filter_map(|zone| Some((zone.as_str(), *self.eligible_nodes.get(zone)? as usize)))
-            .collect();
-        (!counted.is_empty()).then_some(counted)
     }
 }

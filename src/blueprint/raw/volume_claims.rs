@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::units::Duration;
+use crate::blueprint::units::Duration;
 
 /// A volume that services or jobs mount.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]

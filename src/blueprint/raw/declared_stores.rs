@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use super::doubts::Doubt;
 use super::pod_place::PodPlace;
-use super::raw::{ENDPOINT, LINE, Name, Persistence, Tier, Url, prose};
-use super::units::Duration;
 use super::unknown_settings::UnknownSettings;
+use super::{ENDPOINT, LINE, Name, Persistence, Tier, Url, prose};
+use crate::blueprint::units::Duration;
 use crate::kubernetes::scheduling::{GroupSpread, MemberSpread, Separation};
 
 const REGION_NAME: &str = r"^[a-z0-9-]+$";

@@ -9,19 +9,7 @@ use serde::de::value::MapAccessDeserializer;
 use serde::de::{self, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::Blueprint;
-use super::raw::{self, ObjectName, SecretRef};
 use crate::document::de::TEXT_OR_MAP;
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default)]
-pub(crate) struct SecretsExtensions {
-    /// The location of each Secret in the secret store, by the Secret's name: a path, which fetches the whole entry, or
-    /// fields of its ExternalSecret. Default: the entry that has the Secret's name, with a property for each key.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("examples" = [{"web": {"dataFrom": [{"extract": {"key": "prod/shop/web"}}]}}]))]
-    pub(crate) entries: BTreeMap<ObjectName, SecretEntry>,
-}
 
 /// A path is short for one `extract`.
 #[derive(Debug, Clone, Serialize)]
@@ -52,7 +40,7 @@ pub(crate) struct ExternalSecretFields {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct FetchedValue {
     /// The key in the Secret.
-    #[schemars(regex(pattern = raw::SECRET_KEY), extend("examples" = ["token"]))]
+    #[schemars(regex(pattern = super::SECRET_KEY), extend("examples" = ["token"]))]
     secret_key: String,
     /// The value in the secret store.
     remote_ref: RemoteRef,
@@ -70,16 +58,16 @@ pub(crate) struct FetchedEntry {
 #[schemars(extend("examples" = [{"key": "prod/shop/web"}]))]
 pub(crate) struct RemoteRef {
     /// The path or name of the entry.
-    #[schemars(regex(pattern = raw::LINE), extend("examples" = ["prod/shop/web"]))]
-    key: String,
+    #[schemars(regex(pattern = super::LINE), extend("examples" = ["prod/shop/web"]))]
+    pub key: String,
     /// The property of the entry. Default: its whole value.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = raw::LINE), extend("examples" = ["token"]))]
-    property: Option<String>,
+    #[schemars(regex(pattern = super::LINE), extend("examples" = ["token"]))]
+    pub property: Option<String>,
     /// The version of the entry. Default: the current one.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = raw::LINE), extend("examples" = ["AWSCURRENT"]))]
-    version: Option<String>,
+    #[schemars(regex(pattern = super::LINE), extend("examples" = ["AWSCURRENT"]))]
+    pub version: Option<String>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -87,14 +75,14 @@ pub(crate) struct RemoteRef {
 pub(crate) struct SecretTemplate {
     /// The type of the Secret. Default: `Opaque`.
     #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = raw::FOREIGN_NAME), extend("examples" = ["kubernetes.io/tls"]))]
+    #[schemars(regex(pattern = super::FOREIGN_NAME), extend("examples" = ["kubernetes.io/tls"]))]
     pub(crate) secret_type: Option<String>,
     /// Whether the fetched keys stay beside those of `data`. Default: `Replace`.
     #[serde(skip_serializing_if = "Option::is_none")]
     merge_policy: Option<TemplateMergePolicy>,
     /// A template of the External Secrets operator for each key.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("propertyNames" = {"pattern": raw::SECRET_KEY}))]
+    #[schemars(extend("propertyNames" = {"pattern": super::SECRET_KEY}))]
     #[schemars(extend("examples" = [{"header": "Token {{ .token }}"}]))]
     pub(crate) data: BTreeMap<String, String>,
 }
@@ -142,7 +130,7 @@ impl ExternalSecretFields {
             .chain(self.data_from.iter().map(|entry| &entry.extract))
     }
 
-    fn key_source(&self, key: &str) -> SecretKeySource {
+    pub(crate) fn key_source(&self, key: &str) -> SecretKeySource {
         if let Some(template) = self.template.as_ref().filter(|template| !template.data.is_empty()) {
             if template.data.contains_key(key) {
                 return SecretKeySource::Indirect;
@@ -161,31 +149,6 @@ impl ExternalSecretFields {
                 ..extract.clone()
             }),
             _ => SecretKeySource::Indirect,
-        }
-    }
-}
-
-impl Blueprint {
-    pub(crate) const fn secret_entries(&self) -> &BTreeMap<ObjectName, SecretEntry> {
-        &self.extensions.platform.secrets.entries
-    }
-
-    pub(crate) fn secret_key_source(&self, secret: &str, key: &str) -> SecretKeySource {
-        match self.secret_entries().get(secret) {
-            Some(entry) => entry.fields().key_source(key),
-            None => SecretKeySource::Store(RemoteRef {
-                key: secret.to_owned(),
-                property: Some(key.to_owned()),
-                version: None,
-            }),
-        }
-    }
-
-    /// The one place in the store that holds a key.
-    pub(crate) fn remote_ref(&self, reference: &SecretRef) -> Option<RemoteRef> {
-        match self.secret_key_source(reference.secret.as_str(), &reference.key) {
-            SecretKeySource::Store(place) => Some(place),
-            SecretKeySource::Indirect | SecretKeySource::Missing => None,
         }
     }
 }

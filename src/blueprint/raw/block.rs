@@ -1,13 +1,11 @@
 //! The `kubernetes` block: fields in Kubernetes' own shape, which are laid over the objects of a service.
 
-pub(crate) mod layers;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::raw::{AbsolutePath, Fields};
+use super::Fields;
 
 pub(crate) const PROBES: [&str; 3] = ["readinessProbe", "livenessProbe", "startupProbe"];
 
@@ -71,10 +69,7 @@ pub(crate) struct ServiceBlock {
     pub keep: BTreeSet<KeptPart>,
     /// The references that `hagen import` could not follow, so `needs` may be incomplete. `hagen assess` lists the
     /// workload and its clients as not checked until this list is empty.
-    #[serde(
-        skip_serializing_if = "Vec::is_empty",
-        deserialize_with = "super::raw::prose::joined"
-    )]
+    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "super::prose::joined")]
     #[schemars(extend("examples" = [["Secret web-env was not read, and may contain an address"]]))]
     pub unread: Vec<String>,
 }
@@ -109,17 +104,6 @@ pub(crate) enum KeptPart {
     Priority,
 }
 
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", default)]
-pub(crate) struct SecurityExtensions {
-    /// The source of the container's user, capabilities and file system. Default: `hardened`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub profile: Option<SecurityProfile>,
-    // The released struct cannot tell these two from their defaults.
-    pub run_as_user: Option<u32>,
-    pub writable: Option<Vec<AbsolutePath>>,
-}
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum SecurityProfile {
@@ -128,10 +112,4 @@ pub(crate) enum SecurityProfile {
     /// It keeps the image's user, the default capabilities and a writable root. `runAsUser` and `writable` apply only
     /// if you set them.
     Image,
-}
-
-impl SecurityExtensions {
-    pub(crate) fn follows_image(&self) -> bool {
-        self.profile == Some(SecurityProfile::Image)
-    }
 }

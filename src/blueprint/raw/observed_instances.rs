@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::declared_stores::{DeclaredBackup, MemberVolume, StoreHelper, is_default};
 use super::pod_place::PodPlace;
-use super::raw::{LINE, Name, ObjectName, prose};
+use super::{LINE, Name, ObjectName, prose};
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{BlockFields, KeptPart, PROBES, RegionalBlock, SecurityExtensions, ServiceBlock};
+use super::raw::block::{BlockFields, KeptPart, PROBES, RegionalBlock, ServiceBlock};
 use crate::blueprint::raw;
 use crate::document::{Path, Step};
 use crate::kubernetes::node_selection::REQUIRED;
@@ -246,17 +246,10 @@ pub(crate) struct ResolvedBlock {
     regions: BTreeMap<String, MergedBlock>,
     pub keep: BTreeSet<KeptPart>,
     pub unread: Vec<String>,
-    pub security: SecurityExtensions,
 }
 
 impl ResolvedBlock {
-    pub(crate) fn new(
-        name: &str,
-        spec: &raw::Service,
-        defaults: Option<&BlockLayers>,
-        written: ServiceBlock,
-        security: SecurityExtensions,
-    ) -> Self {
+    pub(crate) fn new(name: &str, spec: &raw::Service, defaults: Option<&BlockLayers>, written: ServiceBlock) -> Self {
         let own = BlockLayers::new(&path!["services", name, "kubernetes"], &written.fields);
         let names = defaults
             .iter()
@@ -269,7 +262,6 @@ impl ResolvedBlock {
                 .collect(),
             keep: written.keep,
             unread: written.unread,
-            security,
         }
     }
 
