@@ -16,7 +16,7 @@ use serde::Deserialize;
 
 use super::schema::FOLLOWS;
 use super::{Blueprint, raw, resolve, validate};
-use crate::diagnostics::{Diagnostic, Level, Place, SideTable, limit};
+use crate::diagnostics::{Diagnostic, Level, Place, limit};
 use crate::document::merge::{Merge, conflicts};
 use crate::document::node::{Node, NodeKind};
 use crate::document::text::{self, Encoding};
@@ -148,7 +148,10 @@ fn parse_inputs(inputs: Vec<Decoded>, is_first_generated: bool) -> Files {
             Some(Fault::TooLarge) => (None, vec![yaml::too_large(index as u32)]),
             Some(Fault::NotUtf8 { at, wide }) => (None, vec![not_utf8(&source, index as u32, at, wide)]),
             None if is_first_generated && index == 0 => {
-                let (mut documents, problems) = yaml::parse_foreign(&source, 0);
+                let yaml::ParsedYaml {
+                    mut documents,
+                    problems,
+                } = yaml::parse_foreign(&source, 0);
                 (documents.pop(), problems)
             }
             None => yaml::parse(&source, index as u32),
@@ -321,12 +324,10 @@ impl Files {
             root: root.unwrap_or(empty),
         };
         let mut blueprint = None;
-        let mut misspellings = SideTable::default();
         if let Some(problem) = check_section_sizes(&document.root) {
             problems.push(problem);
         } else if !self.unreadable && base < self.bases.len() && !limit::is_exceeded(&problems) {
-            let (schema_errors, repaired, misspelled) = validate::validate_with_misspellings(&document.root);
-            misspellings = misspelled;
+            let (schema_errors, repaired) = validate::validate(&document.root);
             if problems.is_empty() && schema_errors.is_empty() {
                 (blueprint, problems) = deserialize_and_resolve(&document, environment);
                 if let Some(blueprint) = &mut blueprint {
@@ -357,7 +358,7 @@ impl Files {
             problem.related.truncate(MAX_RELATED);
             merge.explain(problem);
             label_defaults(&document, problem);
-            explain_lookalike(&document.sources, &misspellings, problem);
+            explain_lookalike(&document.sources, problem);
         }
         sort(&document, &mut problems);
         Loaded {
@@ -527,7 +528,7 @@ fn label_defaults(document: &Document, problem: &mut Diagnostic) {
 }
 
 /// Explains a rejected key or value that contains a lookalike character.
-fn explain_lookalike(sources: &[Source], misspellings: &SideTable<()>, problem: &mut Diagnostic) {
+fn explain_lookalike(sources: &[Source], problem: &mut Diagnostic) {
     const SCHEMA_CHECKS: [&str; 7] = ["BP006", "BP007", "BP009", "BP015", "BP017", "BP018", "BP019"];
     let Place::Span(span) = problem.primary.place else {
         return;
@@ -540,7 +541,7 @@ fn explain_lookalike(sources: &[Source], misspellings: &SideTable<()>, problem: 
         .and_then(|source| source.text.get(span.start as usize..span.end as usize));
     if let Some(lookalike) = text.and_then(alike::in_value) {
         problem.why = Some(lookalike.said);
-        if !misspellings.contains(problem) {
+        if !problem.is_misspelling {
             problem.fix = Some(lookalike.fix.to_owned());
         }
     }

@@ -15,7 +15,7 @@ use std::collections::HashMap;
 use serde_json::{Map, Value};
 
 use super::schema::{SCHEMA, follow};
-use crate::diagnostics::{Diagnostic, Place, SideTable, limit};
+use crate::diagnostics::{Diagnostic, Place, limit};
 use crate::document::node::{Entry, Node, NodeKind};
 use crate::document::{Path, Span};
 
@@ -32,15 +32,8 @@ pub struct Repaired {
 
 /// Every problem of a tree, and the tree without them.
 pub fn validate(root: &Node) -> (Vec<Diagnostic>, Repaired) {
-    let (problems, repaired, _) = validate_with_misspellings(root);
-    (problems, repaired)
-}
-
-/// Like [`validate`], and also marks the problems whose fix names the intended word.
-pub(crate) fn validate_with_misspellings(root: &Node) -> (Vec<Diagnostic>, Repaired, SideTable<()>) {
     let mut walker = Walker {
         problems: Vec::new(),
-        misspellings: SideTable::default(),
         patterns: HashMap::new(),
         file_label: "a blueprint",
     };
@@ -62,14 +55,13 @@ pub(crate) fn validate_with_misspellings(root: &Node) -> (Vec<Diagnostic>, Repai
         repaired.stand_ins = repair.placeholders;
         repaired.dropped = repair.dropped;
     }
-    (walker.problems, repaired, walker.misspellings)
+    (walker.problems, repaired)
 }
 
 /// Validates another kind of file against a schema without references. `file_label` names the file in messages.
 pub(crate) fn validate_against(root: &Node, schema: &Value, file_label: &'static str) -> Vec<Diagnostic> {
     let mut walker = Walker {
         problems: Vec::new(),
-        misspellings: SideTable::default(),
         patterns: HashMap::new(),
         file_label,
     };
@@ -82,7 +74,6 @@ pub(super) struct Walker {
     /// The file's description in messages.
     file_label: &'static str,
     pub(super) problems: Vec<Diagnostic>,
-    misspellings: SideTable<()>,
     patterns: HashMap<String, Option<regex_lite::Regex>>,
 }
 
@@ -305,10 +296,10 @@ impl Walker {
     }
 
     fn report_unknown_word(&mut self, problem: Diagnostic, suggestion: Option<&str>) {
-        if suggestion.is_some() {
-            self.misspellings.insert(&problem, ());
-        }
-        self.problems.push(problem);
+        self.problems.push(Diagnostic {
+            is_misspelling: suggestion.is_some(),
+            ..problem
+        });
     }
 
     fn report_unknown_field(&mut self, entry: &Entry, properties: &Map<String, Value>, path: &Path) {

@@ -82,7 +82,7 @@ fn parse_data(file: &Path, text: String) -> Result<serde_json::Value, Failure> {
         }
     }
     let source = Source::new(file.display().to_string(), text);
-    let (documents, problems) = yaml::parse_foreign(&source, 0);
+    let yaml::ParsedYaml { documents, problems } = yaml::parse_foreign(&source, 0);
     if let Some(problem) = problems.first() {
         let line = match problem.primary.place {
             Place::Span(span) => format!(":{}", source.position(span.start).line),

@@ -5,13 +5,13 @@
 pub mod facts;
 pub(crate) mod gap;
 pub(crate) mod limit;
+mod measure;
 pub mod registry;
-mod side_table;
 
 use std::borrow::Cow;
 
 use crate::location::{Path, Span};
-pub(crate) use side_table::SideTable;
+pub(crate) use measure::{Amount, Measure, NotableFault};
 
 /// The severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -87,6 +87,30 @@ pub struct Diagnostic {
     pub about: Option<String>,
     /// The state relative to a baseline or revision; `None` without a comparison.
     pub past: Option<BaselineState>,
+    /// How bad the fault is. Findings of the same fault have the same measures in the same order.
+    pub(crate) measures: Vec<Measure>,
+    /// The names that tell the fault from others at its place. If there are none, the title does.
+    pub(crate) identity: Vec<String>,
+    /// The fault, if `check --since` treats it in a way of its own.
+    pub(crate) notable: Option<NotableFault>,
+    /// The kind of fault, if the text is not valid YAML.
+    pub(crate) syntax: Option<SyntaxKind>,
+    /// Whether the fix names the word that a misspelled key or value stands for.
+    pub(crate) is_misspelling: bool,
+    /// Whether the finding holds whatever a template makes of its line.
+    pub(crate) is_literal: bool,
+}
+
+/// The YAML problems that callers treat differently from the rest.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum SyntaxKind {
+    DuplicateKey {
+        same_value: bool,
+    },
+    /// The parser stopped with this message.
+    Malformed(String),
+    /// The parser reached one of its limits.
+    TooDeep,
 }
 
 /// The state of a finding relative to a baseline or revision.
@@ -161,6 +185,12 @@ impl Diagnostic {
             waived: None,
             about: None,
             past: None,
+            measures: Vec::new(),
+            identity: Vec::new(),
+            notable: None,
+            syntax: None,
+            is_misspelling: false,
+            is_literal: false,
         }
     }
 

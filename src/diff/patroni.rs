@@ -283,7 +283,11 @@ fn add_config(artifact: &Artifact, text: &str, all: &mut Vec<RenderedPatroniConf
 
 fn parse_documents(path: &str, text: &str) -> Vec<Value> {
     let source = Source::new(path.to_owned(), text.to_owned());
-    yaml::parse_foreign(&source, 0).0.iter().map(plain::json).collect()
+    yaml::parse_foreign(&source, 0)
+        .documents
+        .iter()
+        .map(plain::json)
+        .collect()
 }
 
 /// Whether Patroni and PostgreSQL read two values alike: `on` is true, `"10"` is 10.

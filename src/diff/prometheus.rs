@@ -280,7 +280,7 @@ fn rendered_groups(set: &ArtifactSet, region: Option<&str>) -> BTreeMap<String, 
     };
     for artifact in set.values().filter(own) {
         let source = Source::new(artifact.path.clone(), artifact.text.clone());
-        for document in yaml::parse_foreign(&source, 0).0.iter().map(plain::json) {
+        for document in yaml::parse_foreign(&source, 0).documents.iter().map(plain::json) {
             for group in document.get("groups").and_then(Value::as_array).into_iter().flatten() {
                 let name = group.get("name").and_then(Value::as_str).unwrap_or_default();
                 let rules = rules_of(group).iter().filter_map(parse_rule).collect();

@@ -192,7 +192,7 @@ fn rendered_nodes(set: &ArtifactSet) -> Vec<RenderedRedisConfig> {
             ArtifactKind::Redis => all.push(parse_config(artifact, &artifact.text)),
             ArtifactKind::Kubernetes if artifact.text.contains("redis.conf: |") => {
                 let source = Source::new(artifact.path.clone(), artifact.text.clone());
-                for object in yaml::parse_foreign(&source, 0).0.iter().map(plain::json) {
+                for object in yaml::parse_foreign(&source, 0).documents.iter().map(plain::json) {
                     if let Some(text) = object.pointer("/data/redis.conf").and_then(Value::as_str) {
                         all.push(parse_config(artifact, text));
                     }

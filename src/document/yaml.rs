@@ -12,7 +12,7 @@ use super::loose_yaml::{MAX_DEPTH, join_block_indicators, join_quoted_lines, new
 use super::node::{Entry, Node, NodeKind, Scalar};
 use super::stream::{PartKind, StreamPart, split_stream};
 use super::{Source, Span, alike};
-use crate::diagnostics::{Diagnostic, Place, SideTable, limit};
+use crate::diagnostics::{Diagnostic, Place, SyntaxKind, limit};
 
 /// The size limit of a file that is not a blueprint.
 pub const BYTES: usize = 64 << 20;
@@ -22,24 +22,11 @@ pub const BLUEPRINT: usize = 4 << 20;
 const MAX_ALIASED_NODES: usize = 100_000;
 const BYTES_PER_NODE: usize = 64;
 
-/// The YAML problems that callers treat differently from the rest.
-#[derive(Debug)]
-pub(crate) enum SyntaxKind {
-    DuplicateKey {
-        same_value: bool,
-    },
-    /// The parser stopped with this message.
-    Malformed(String),
-    /// The parser reached one of its limits.
-    TooDeep,
-}
-
 /// The documents of a file, as far as they can be read.
 #[derive(Default)]
 pub(crate) struct ParsedYaml {
     pub(crate) documents: Vec<Node>,
     pub(crate) problems: Vec<Diagnostic>,
-    pub(crate) kinds: SideTable<SyntaxKind>,
 }
 
 /// The YAML features to accept.
@@ -53,17 +40,9 @@ enum YamlMode {
 
 /// Parses another program's file into its readable documents and its YAML errors. A duplicate key is reported, and the
 /// last wins, as in kubectl.
-pub fn parse_foreign(source: &Source, file: u32) -> (Vec<Node>, Vec<Diagnostic>) {
-    let ParsedYaml {
-        documents, problems, ..
-    } = parse_foreign_with_kinds(source, file);
-    (documents, problems)
-}
-
-/// Like [`parse_foreign`], and also classifies the problems.
-pub(crate) fn parse_foreign_with_kinds(source: &Source, file: u32) -> ParsedYaml {
+pub(crate) fn parse_foreign(source: &Source, file: u32) -> ParsedYaml {
     let found = parse_documents(&source.text, file, YamlMode::Foreign);
-    let last = found.problems.last().and_then(|problem| found.kinds.get(problem));
+    let last = found.problems.last().and_then(|problem| problem.syntax.as_ref());
     if !matches!(last, Some(SyntaxKind::Malformed(_))) {
         return found;
     }
@@ -85,7 +64,6 @@ pub fn parse(source: &Source, file: u32) -> (Option<Node>, Vec<Diagnostic>) {
     let ParsedYaml {
         mut documents,
         problems,
-        ..
     } = parse_documents(&source.text, file, YamlMode::Blueprint);
     (
         if documents.is_empty() {
@@ -121,7 +99,6 @@ fn parse_documents(text: &str, file: u32, mode: YamlMode) -> ParsedYaml {
     let mut builder = YamlTreeBuilder {
         file,
         problems: Vec::new(),
-        kinds: SideTable::default(),
         anchors: HashMap::new(),
         aliased: 0,
         stack: Vec::new(),
@@ -167,7 +144,6 @@ fn parse_documents(text: &str, file: u32, mode: YamlMode) -> ParsedYaml {
         return ParsedYaml {
             documents: before,
             problems,
-            kinds: builder.kinds,
         };
     }
     if builder.roots.is_empty() && mode == YamlMode::Blueprint {
@@ -178,7 +154,6 @@ fn parse_documents(text: &str, file: u32, mode: YamlMode) -> ParsedYaml {
     ParsedYaml {
         documents: builder.roots,
         problems,
-        kinds: builder.kinds,
     }
 }
 
@@ -242,7 +217,7 @@ fn find_tab(text: &str, at: u32) -> u32 {
     at
 }
 
-fn syntax_error(info: &str, span: Span) -> (Diagnostic, SyntaxKind) {
+fn syntax_error(info: &str, span: Span) -> Diagnostic {
     let is_too_deep = info.contains("nest") || info.contains("limit");
     let hint = if info.contains("tab") {
         "indent with spaces; YAML does not allow tabs"
@@ -263,10 +238,10 @@ fn syntax_error(info: &str, span: Span) -> (Diagnostic, SyntaxKind) {
     } else {
         SyntaxKind::Malformed(info.to_owned())
     };
-    (
-        Diagnostic::error("BP001", Place::Span(span), format!("this is not YAML: {info}")).fix(hint),
-        kind,
-    )
+    Diagnostic {
+        syntax: Some(kind),
+        ..Diagnostic::error("BP001", Place::Span(span), format!("this is not YAML: {info}")).fix(hint)
+    }
 }
 
 enum YamlFrame {
@@ -307,7 +282,6 @@ impl YamlKeySet {
 struct YamlTreeBuilder {
     file: u32,
     problems: Vec<Diagnostic>,
-    kinds: SideTable<SyntaxKind>,
     anchors: HashMap<usize, Node>,
     aliased: usize,
     stack: Vec<YamlFrame>,
@@ -349,9 +323,7 @@ impl YamlTreeBuilder {
                     if let Some(lookalike) = alike::cause(text, at, error_line) {
                         self.lookalike.get_or_insert(lookalike.behind(range.start));
                     } else {
-                        let (problem, kind) = syntax_error(&error.info(), span(at, at));
-                        self.kinds.insert(&problem, kind);
-                        self.problems.push(problem);
+                        self.problems.push(syntax_error(&error.info(), span(at, at)));
                     }
                     self.fatal = true;
                 }
@@ -604,9 +576,10 @@ impl YamlTreeBuilder {
                         let is_same = self.mode == YamlMode::Foreign
                             && !whole
                             && entries.iter().any(|first| first.key == name && first.value.same(&node));
-                        let problem = duplicate_key_error(&name, key_span, entries);
-                        self.kinds
-                            .insert(&problem, SyntaxKind::DuplicateKey { same_value: is_same });
+                        let problem = Diagnostic {
+                            syntax: Some(SyntaxKind::DuplicateKey { same_value: is_same }),
+                            ..duplicate_key_error(&name, key_span, entries)
+                        };
                         self.problems.push(if is_same {
                             problem.label("with the same value")
                         } else {
@@ -723,7 +696,8 @@ mod tests {
     use super::*;
 
     fn parse_text(text: &str) -> (Vec<Node>, Vec<Diagnostic>) {
-        parse_foreign(&Source::new("a.yaml", text), 0)
+        let parsed = parse_foreign(&Source::new("a.yaml", text), 0);
+        (parsed.documents, parsed.problems)
     }
 
     #[test]

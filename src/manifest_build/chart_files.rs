@@ -49,7 +49,7 @@ impl ChartIdentity {
 
 /// Parses a file that is no source of the repository. The spans of the result must never be shown.
 pub(super) fn parse_detached(bytes: &[u8]) -> Vec<Node> {
-    yaml::parse_foreign(&Source::new("", String::from_utf8_lossy(bytes)), 0).0
+    yaml::parse_foreign(&Source::new("", String::from_utf8_lossy(bytes)), 0).documents
 }
 
 pub(super) struct ChartFiles {

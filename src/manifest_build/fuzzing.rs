@@ -16,7 +16,7 @@ const TOP: &str = "/hagen-fuzzing";
 pub fn read_yaml(text: &str) {
     let source = Source::new("input.yaml", text);
     yaml::parse(&source, 0);
-    let (documents, problems) = yaml::parse_foreign(&source, 0);
+    let yaml::ParsedYaml { documents, problems } = yaml::parse_foreign(&source, 0);
     if !problems.is_empty() {
         return;
     }
@@ -24,7 +24,7 @@ pub fn read_yaml(text: &str) {
     for document in documents.iter().filter(|document| document.map().is_some()) {
         let mut written = String::new();
         write_document(document, &mut written);
-        let (again, _) = yaml::parse_foreign(&Source::new("written.yaml", &written), 0);
+        let yaml::ParsedYaml { documents: again, .. } = yaml::parse_foreign(&Source::new("written.yaml", &written), 0);
         assert_eq!(again.first().map(plain::json), Some(plain::json(document)), "{written}");
     }
 }

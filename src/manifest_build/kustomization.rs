@@ -69,7 +69,7 @@ pub(super) fn add_patch_targets(root: &mut Node, read_copy: impl Fn(&str) -> Str
 
 /// One entry for each document of a patch; `None` if the entry has a target, or Kustomize must report its fault.
 fn split_by_target(entry: &Node, text: String) -> Option<Vec<Node>> {
-    let (documents, problems) = yaml::parse_foreign(&Source::new("patch", text), 0);
+    let yaml::ParsedYaml { documents, problems } = yaml::parse_foreign(&Source::new("patch", text), 0);
     if entry.child("target").is_set() || !problems.is_empty() || documents.is_empty() {
         return None;
     }

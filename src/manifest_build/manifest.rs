@@ -4,7 +4,8 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::document::yaml::{self, SyntaxKind};
+use crate::diagnostics::SyntaxKind;
+use crate::document::yaml;
 use crate::document::{Node, Source};
 use crate::kubernetes::deployers::DeployerType;
 use crate::kubernetes::lists::{has_object_shape, unpack_list, unpack_template};
@@ -54,8 +55,8 @@ impl ManifestFile {
     }
 
     pub(super) fn parse(source: &Source, file: u32) -> Self {
-        let parsed = yaml::parse_foreign_with_kinds(source, file);
-        let mut kinds = parsed.problems.iter().map(|problem| parsed.kinds.get(problem));
+        let parsed = yaml::parse_foreign(source, file);
+        let mut kinds = parsed.problems.iter().map(|problem| problem.syntax.as_ref());
         let is_valid = kinds.all(|kind| matches!(kind, Some(SyntaxKind::DuplicateKey { .. })));
         let unpacked = parsed
             .documents

@@ -227,7 +227,7 @@ mod tests {
         let text = r#"{typed: [1, 0644, on, ~, -1.5], quoted: ["1", "on", "", "-", "a: b", " #"], empty: [{}, []],
             lines: ["a\nb", "a\n\n  b\n", "a\n\n", "\na\n", " a\nb", "\n", "a\r\nb", "a\n---\nb"],
             keys: {on: a, "off": b, 0644: c, "0755": d}, "<<": [[{a: b c}]]}"#;
-        let parse = |text: &str| yaml::parse_foreign(&Source::new("a", text), 0).0.remove(0);
+        let parse = |text: &str| yaml::parse_foreign(&Source::new("a", text), 0).documents.remove(0);
         let mut written = String::new();
         super::write_document(&parse(text), &mut written);
         assert_eq!(plain::json(&parse(&written)), plain::json(&parse(text)));

@@ -192,7 +192,7 @@ fn name_of(object: &Node) -> &str {
 
 fn index_objects(sources: &[Source], file: u32) -> ObjectsByName {
     let mut objects = ObjectsByName::new();
-    for document in &yaml::parse_foreign(&sources[file as usize], file).0 {
+    for document in &yaml::parse_foreign(&sources[file as usize], file).documents {
         for object in list_at(document, &["items"]).chain([document]) {
             let of_kind = objects
                 .entry(text_at(object, &["kind"]).unwrap_or_default().to_owned())
@@ -250,7 +250,7 @@ pub(super) fn take_origin(document: &str) -> (String, Option<String>) {
         .strip_suffix("\n  annotations:")
         .filter(|_| !after.starts_with("    "))
         .unwrap_or(before);
-    let (roots, _) = yaml::parse_foreign(&Source::new("origin", annotation), 0);
+    let yaml::ParsedYaml { documents: roots, .. } = yaml::parse_foreign(&Source::new("origin", annotation), 0);
     let file = roots
         .first()
         .and_then(|root| text_at(root, &["path"]).or_else(|| text_at(root, &["configuredIn"])));

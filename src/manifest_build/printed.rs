@@ -8,8 +8,8 @@ use super::field::{BuiltField, follow_steps};
 use super::nodes::flatten_lists;
 use super::overlay_trace::{OverlayTrace, find_original, take_origin};
 use super::record::span_of;
-use crate::diagnostics::{Diagnostic, Level};
-use crate::document::yaml::{self, SyntaxKind};
+use crate::diagnostics::{Diagnostic, Level, SyntaxKind};
+use crate::document::yaml;
 use crate::document::{Node, Source, Span};
 
 pub(super) enum BuildTrace {
@@ -31,9 +31,9 @@ pub(crate) struct ProgramOutput {
 
 /// The objects of a text, or the place of its first error. Like kubectl, it accepts a duplicate key.
 pub(super) fn parse_objects(source: &Source, file: u32) -> Result<Vec<Node>, Span> {
-    let parsed = yaml::parse_foreign_with_kinds(source, file);
+    let parsed = yaml::parse_foreign(source, file);
     let is_harmless = |problem: &Diagnostic| {
-        problem.level != Level::Error || matches!(parsed.kinds.get(problem), Some(SyntaxKind::DuplicateKey { .. }))
+        problem.level != Level::Error || matches!(problem.syntax.as_ref(), Some(SyntaxKind::DuplicateKey { .. }))
     };
     match parsed.problems.iter().find(|problem| !is_harmless(problem)) {
         Some(problem) => Err(span_of(&problem.primary.place)),

@@ -9,8 +9,8 @@ use super::chart_directory::ChartDirectory;
 use super::manifest::ManifestFile;
 use super::remotes::read_remotes;
 use super::revision::{FormerFiles, PathType, RevisionFiles};
-use crate::diagnostics::{Diagnostic, Place};
-use crate::document::yaml::{self, SyntaxKind};
+use crate::diagnostics::{Diagnostic, Place, SyntaxKind};
+use crate::document::yaml;
 use crate::document::{Node, Source, Span, text};
 use crate::env::paths;
 
@@ -306,13 +306,13 @@ impl BuildRepository {
 
     /// The documents of a file, as far as they can be read.
     pub(crate) fn documents(&self, file: u32) -> Vec<Node> {
-        yaml::parse_foreign(&self.sources[file as usize], file).0
+        yaml::parse_foreign(&self.sources[file as usize], file).documents
     }
 
     /// The documents of a file that hagen must understand in full.
     pub(crate) fn valid_documents(&self, file: u32) -> BuildResult<Vec<Node>> {
-        let parsed = yaml::parse_foreign_with_kinds(&self.sources[file as usize], file);
-        let mut kinds = parsed.problems.iter().map(|problem| parsed.kinds.get(problem));
+        let parsed = yaml::parse_foreign(&self.sources[file as usize], file);
+        let mut kinds = parsed.problems.iter().map(|problem| problem.syntax.as_ref());
         if kinds.all(|kind| matches!(kind, Some(SyntaxKind::DuplicateKey { same_value: true }))) {
             return Ok(parsed.documents);
         }

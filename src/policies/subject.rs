@@ -47,7 +47,7 @@ pub fn objects(files: &ArtifactSet) -> Result<Vec<Subject>, String> {
     {
         let place = Place::Key(artifact.origins.first().cloned().unwrap_or_default());
         let source = Source::new(artifact.path.clone(), artifact.text.clone());
-        let (documents, problems) = yaml::parse_foreign(&source, 0);
+        let yaml::ParsedYaml { documents, problems } = yaml::parse_foreign(&source, 0);
         if let Some(problem) = problems.first() {
             return Err(format!("{}: {}", artifact.path, problem.title));
         }

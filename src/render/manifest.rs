@@ -92,7 +92,10 @@ impl<'a> Manifest<'a> {
 
     /// Writes the object anew if `change` alters it. The comments within it are lost then.
     pub(super) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
-        let (nodes, problems) = document::yaml::parse_foreign(&Source::new("", self.text.to_string()), 0);
+        let document::yaml::ParsedYaml {
+            documents: nodes,
+            problems,
+        } = document::yaml::parse_foreign(&Source::new("", self.text.to_string()), 0);
         // `verify` reports a broken object.
         let Some(before) = nodes.first().map(plain::json).filter(|_| problems.is_empty()) else {
             return;

@@ -120,7 +120,8 @@ fn render_readme(region_plan: &RegionPlan<'_>, files: &[Job], renderer: Renderer
 fn stop_objects(former: &Blueprint, artifact: &Artifact) -> String {
     let mut text = String::new();
     for object in manifest::split_documents(&artifact.text).filter(|it| it.kind() != "HorizontalPodAutoscaler") {
-        let (nodes, _) = document::yaml::parse_foreign(&Source::new(&artifact.path, object.text().to_owned()), 0);
+        let document::yaml::ParsedYaml { documents: nodes, .. } =
+            document::yaml::parse_foreign(&Source::new(&artifact.path, object.text().to_owned()), 0);
         match nodes.first().map(plain::json).and_then(stopped_object) {
             Some(mut stopped) => {
                 omit_kept_bootstrap(former, &mut stopped);

@@ -176,10 +176,15 @@ pub(super) fn distinct_gaps(gaps: &[LocatedGap]) -> Vec<&LocatedGap> {
 
 /// `not checked: 2 objects, 1 Helm chart`.
 pub(crate) fn summarize_gaps(gaps: &[LocatedGap]) -> Option<String> {
+    count_gaps(gaps).map(|counts| format!("not checked: {counts}"))
+}
+
+/// `2 objects, 1 Helm chart`.
+pub(super) fn count_gaps(gaps: &[LocatedGap]) -> Option<String> {
     // Reasons of the same name differ only in their next step, which a summary does not show.
     let chunks = gaps.chunk_by(|gap, next| gap.reason.name() == next.reason.name());
     let headings: Vec<String> = chunks.map(|all| GapGroup { first: &all[0], all }.heading()).collect();
-    (!gaps.is_empty()).then(|| format!("not checked: {}", headings.join(", ")))
+    (!gaps.is_empty()).then(|| headings.join(", "))
 }
 
 /// A changed file that hagen could not check or compare, in whole or in part.

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 pub(super) use super::coverage::SkippedFile;
-use super::coverage::{LocatedGap, group_gaps, list_skipped_files, summarize_gaps};
+use super::coverage::{LocatedGap, count_gaps, group_gaps, list_skipped_files};
 use super::kinds::{self, FindingGroup, SectionFinding};
 use super::place::{locate_label, one_line};
 use super::{Places, Section, fit, is_failing, summary};
@@ -27,7 +27,7 @@ pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap], places: Plac
     let mut heading = vec![summary(sections, &[]).trim_end().to_owned()];
     heading.extend(quote_worst(&kinds).filter(|quote| quote.len() <= limit / 2));
     heading.extend(match skipped.len() {
-        0 => summarize_gaps(&gaps).map(|counts| counts.replace("not checked: ", GAP_WORDS)),
+        0 => count_gaps(&gaps).map(|counts| format!("{GAP_WORDS}{counts}")),
         1 => Some(format!("{GAP_WORDS}1 changed file")),
         count => Some(format!("{GAP_WORDS}{count} changed files")),
     });

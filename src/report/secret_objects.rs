@@ -19,7 +19,7 @@ pub(super) fn secret_values(source: &Source, file: u32, known: &[Range<usize>]) 
             .get(known.partition_point(|own| own.end <= at))
             .is_some_and(|own| own.start <= at)
     };
-    let documents = yaml::parse_foreign(source, file).0;
+    let documents = yaml::parse_foreign(source, file).documents;
     let mut spans = Vec::new();
     let mut open = documents.iter().map(|node| (node, false)).collect::<Vec<_>>();
     while let Some((node, is_hidden)) = open.pop() {

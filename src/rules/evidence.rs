@@ -60,7 +60,7 @@ pub(super) fn check_with(evidence: &[Premise], check: FileCheckFn, view: &View<'
             continue;
         };
         if evidence.contains(&Premise::Text) {
-            view.mark_literal(found);
+            found.is_literal = true;
         } else if excludes_patches && doubts.patch_files.contains(&span.file) {
             lower(
                 found,
@@ -189,7 +189,7 @@ pub(super) fn apply_common_limits(view: &View<'_>, findings: &mut [Diagnostic]) 
     let scripts: BTreeSet<u32> = of_kind(Kind::Shell).chain(of_kind(Kind::Crontab)).collect();
     for found in findings
         .iter_mut()
-        .filter(|found| found.level != Level::Info && !view.is_literal(found))
+        .filter(|found| found.level != Level::Info && !found.is_literal)
     {
         let Place::Span(span) = found.primary.place else {
             continue;

@@ -76,7 +76,7 @@ pub fn find(id: &str) -> Option<&'static Rule> {
 
 /// Checks a blueprint and returns the findings in rule order.
 pub fn check(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    measure::without_measures(check_assessed(&Assessed::new(blueprint)).findings)
+    check_assessed(&Assessed::new(blueprint)).findings
 }
 
 pub(crate) struct BlueprintFindings {
@@ -239,10 +239,11 @@ fn merge_repeats(findings: impl Iterator<Item = Diagnostic>) -> Vec<Diagnostic> 
 mod prelude {
     pub(super) use super::evidence::{Premise, check_with};
     pub(super) use super::level::lower;
-    pub(super) use super::measure::{Amount, Measured};
+    pub(super) use super::measure::Measured;
     pub(super) use super::rule::{Check, Group, Rule};
     pub(super) use super::view::View;
     pub(super) use crate::blueprint::Blueprint;
+    pub(super) use crate::diagnostics::{Amount, NotableFault};
     pub(super) use crate::diagnostics::{Diagnostic, Level, Place};
     pub(super) use crate::path;
     pub(super) use crate::scan::{FileSet, Kind};

@@ -11,7 +11,6 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::level::mark_doubted;
-use super::measure::without_measures;
 use super::merged_clusters::{check_merged_clusters, is_below};
 use super::{check_rendered, find};
 use crate::blueprint::{Blueprint, Service};
@@ -21,19 +20,8 @@ use crate::render::{Artifact, ArtifactKind, ArtifactSet, alerts};
 use crate::scan::FileSet;
 
 /// Checks rendered files. `known` holds the findings on the blueprint itself, which are not repeated. `foreign` is true
-/// if any template is custom.
+/// if any template is custom. It takes the files, so that their texts are in memory only once.
 pub fn check(
-    blueprint: &Blueprint,
-    document: &Document,
-    set: &ArtifactSet,
-    known: &[Diagnostic],
-    foreign: bool,
-) -> Vec<Diagnostic> {
-    without_measures(check_owned(blueprint, document, set.clone(), known, foreign))
-}
-
-/// The same for a caller that is done with the files. Their texts are then in memory only once.
-pub(crate) fn check_owned(
     blueprint: &Blueprint,
     document: &Document,
     set: ArtifactSet,

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use super::level;
-use crate::diagnostics::{Diagnostic, SideTable};
+use crate::diagnostics::Diagnostic;
 use crate::document::Node;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::alertmanager::AlertRouting;
@@ -40,8 +40,6 @@ pub struct View<'a> {
     workloads: OnceLock<Workloads<'a>>,
     places: OnceLock<Arc<Places>>,
     scripts: OnceLock<Vec<Script<'a>>>,
-    /// Kept here because the released signature of a rule has no other output than plain diagnostics.
-    literal: Mutex<SideTable<()>>,
     is_hand_written: bool,
     /// Whether a blueprint says that the nodes are in several zones.
     pub(super) has_zones: bool,
@@ -62,7 +60,6 @@ impl<'a> View<'a> {
             workloads: OnceLock::new(),
             places: OnceLock::new(),
             scripts: OnceLock::new(),
-            literal: Mutex::default(),
             is_hand_written: false,
             has_zones: false,
         }
@@ -88,21 +85,6 @@ impl<'a> View<'a> {
     #[allow(clippy::unused_self, reason = "only a finding in files can be in doubt")]
     pub(super) fn mark_doubted(&self, finding: &mut Diagnostic, reason: &str) {
         level::mark_doubted(finding, reason);
-    }
-
-    /// Records that a finding holds whatever a template makes of its line.
-    pub(super) fn mark_literal(&self, finding: &Diagnostic) {
-        self.literal
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .insert(finding, ());
-    }
-
-    pub(super) fn is_literal(&self, finding: &Diagnostic) -> bool {
-        self.literal
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .contains(finding)
     }
 
     /// All alerting rules whose expression can be read.

@@ -81,7 +81,7 @@ fn parse_embedded(name: &str, text: String, index: u32) -> Option<EmbeddedFile> 
             (kind, vec![tree], misread)
         }
         recognise::FileSyntax::Yaml => {
-            let (documents, _) = yaml::parse_foreign(&inside, index);
+            let yaml::ParsedYaml { documents, .. } = yaml::parse_foreign(&inside, index);
             (
                 documents.first().and_then(recognise::kind_from_tree)?,
                 documents,
@@ -139,7 +139,10 @@ pub(crate) fn parse_inline_yaml(sources: &[Source], scalar: &Node) -> Vec<Node> 
         .and_then(|source| literal_block(source, whole, text));
     // An indented `---` separates no documents.
     let block = block.filter(|_| !text.lines().any(|line| line.starts_with("---")));
-    let (mut documents, problems) = parse(block.map_or(text, |(_, raw)| raw));
+    let yaml::ParsedYaml {
+        mut documents,
+        problems,
+    } = parse(block.map_or(text, |(_, raw)| raw));
     let moved = |span: &mut Span| {
         *span = block.map_or(whole, |(start, _)| Span {
             start: span.start + start,

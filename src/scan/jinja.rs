@@ -10,7 +10,7 @@ pub(super) fn parse_patroni_template(source: &Source, index: u32) -> Option<Node
     }
     let text = first_branches(&source.text)?;
     let masked = Source::new(source.name.clone(), text);
-    let (documents, problems) = yaml::parse_foreign(&masked, index);
+    let yaml::ParsedYaml { documents, problems } = yaml::parse_foreign(&masked, index);
     let [mut tree] = <[Node; 1]>::try_from(documents).ok()?;
     unmask_values(&mut tree, &masked.text, &source.text);
     (problems.is_empty() && recognise::kind_from_tree(&tree) == Some(Kind::Patroni)).then_some(tree)

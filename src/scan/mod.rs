@@ -63,8 +63,8 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
-use crate::diagnostics::{Diagnostic, Place, SideTable};
-use crate::document::yaml::{ParsedYaml, SyntaxKind};
+use crate::diagnostics::{Diagnostic, Place};
+use crate::document::yaml::ParsedYaml;
 use crate::document::{Node, Source, Span, yaml};
 use crate::kubernetes::lists::{unpack_list, unpack_template};
 
@@ -99,7 +99,6 @@ pub struct FileSet {
     pub(crate) untyped: Vec<Span>,
     /// The line ends and quotes that a program reads otherwise than meant. Such a file is still checked in full.
     pub(crate) misread: Vec<Diagnostic>,
-    syntax_kinds: SideTable<SyntaxKind>,
     /// The file and document indices of Kubernetes objects, by kind.
     objects: BTreeMap<String, Vec<(usize, usize)>>,
     /// Whether the set contains every object of its cluster.
@@ -132,7 +131,6 @@ impl FileSet {
         let mut files = Vec::new();
         let mut problems = Vec::new();
         let mut unknown = Vec::new();
-        let mut syntax_kinds = SideTable::default();
         let mut misread = Vec::new();
         let mut untyped = Vec::new();
         for of_source in read {
@@ -143,7 +141,6 @@ impl FileSet {
             problems.extend(of_source.problems);
             misread.extend(of_source.misread);
             untyped.extend(of_source.untyped);
-            syntax_kinds.merge(of_source.kinds);
         }
         problems.extend_from_slice(&outputs.problems);
         let shared = Arc::new(search::SourceCache::with_terraform(outputs));
@@ -161,7 +158,6 @@ impl FileSet {
             unknown,
             untyped,
             misread,
-            syntax_kinds,
             shared,
             ..Self::from_parsed(sources, files)
         }
@@ -326,7 +322,6 @@ struct ParsedSource {
     problems: Vec<Diagnostic>,
     untyped: Vec<Span>,
     misread: Vec<Diagnostic>,
-    kinds: SideTable<SyntaxKind>,
 }
 
 fn parse_source(source: &Source, index: u32) -> ParsedSource {
@@ -336,9 +331,8 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
             let ParsedYaml {
                 documents,
                 mut problems,
-                kinds,
             } = jinja::parse_patroni_template(source, index).map_or_else(
-                || yaml::parse_foreign_with_kinds(source, index),
+                || yaml::parse_foreign(source, index),
                 |tree| ParsedYaml {
                     documents: vec![tree],
                     ..ParsedYaml::default()
@@ -387,7 +381,6 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
                 problems,
                 untyped,
                 misread,
-                kinds,
             }
         }
         recognise::FileSyntax::Lines(kind) => {

@@ -44,7 +44,7 @@ impl<'a> PatchDocuments<'a> {
     pub(crate) fn parse(files: &'a FileSet, value: Option<&Node>, file: Option<(u32, Span)>) -> Self {
         let source = |file: u32| files.sources.get(file as usize);
         let Some((span, scalar)) = value.and_then(|value| Some((value.span, value.scalar()?))) else {
-            let documents = file.and_then(|(file, _)| Some(yaml::parse_foreign(source(file)?, file).0));
+            let documents = file.and_then(|(file, _)| Some(yaml::parse_foreign(source(file)?, file).documents));
             let documents = documents.unwrap_or_default();
             // Reports show no lines of a file without objects, such as a JSON patch.
             let has_objects = documents.iter().all(|document| text_at(document, &["kind"]).is_some());
@@ -54,7 +54,7 @@ impl<'a> PatchDocuments<'a> {
             };
         };
         let text = source(span.file).and_then(|source| source.text.get(span.start as usize..span.end as usize));
-        let documents = yaml::parse_foreign(&Source::new("patch", &*scalar.text), 0).0;
+        let documents = yaml::parse_foreign(&Source::new("patch", &*scalar.text), 0).documents;
         Self {
             documents,
             inline: Some((span, text.unwrap_or_default())),

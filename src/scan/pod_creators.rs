@@ -117,7 +117,7 @@ fn embedded_names(holder: Object<'_>) -> impl Iterator<Item = String> {
         .into_values()
         .filter(|text| text.contains("apiVersion:"));
     texts
-        .flat_map(|text| yaml::parse_foreign(&Source::new("manifest", text), 0).0)
+        .flat_map(|text| yaml::parse_foreign(&Source::new("manifest", text), 0).documents)
         .filter(|manifest| manifest.get("spec").is_some_and(|spec| has_creating_key(spec, 3)))
         .filter_map(|manifest| text_at(&manifest, &["metadata", "name"]).map(str::to_ascii_lowercase))
 }

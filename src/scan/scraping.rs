@@ -85,7 +85,7 @@ impl Scraping {
                 plain += line;
             }
         }
-        for root in yaml::parse_foreign(&Source::new("", plain), 0).0 {
+        for root in yaml::parse_foreign(&Source::new("", plain), 0).documents {
             if root.get("scrape_configs").or(root.get("rule_files")).is_some() && root.get("tests").is_none() {
                 let is_set = |path: &[&str]| {
                     list_at(&root, path).next().is_some() || text_at(&root, path).is_some_and(|own| own.contains(GAP))

@@ -8,8 +8,7 @@ use serde::de::IgnoredAny;
 use super::kustomize::Kustomize;
 use super::recognise::has_known_keys;
 use super::{FileSet, Kind};
-use crate::diagnostics::{Diagnostic, Level, Place};
-use crate::document::yaml::SyntaxKind;
+use crate::diagnostics::{Diagnostic, Level, Place, SyntaxKind};
 
 /// Leaves each problem an error, unless it loses nothing or the file's reader may accept it.
 pub(super) fn adjust_levels(files: &FileSet, problems: &mut [Diagnostic]) {
@@ -55,7 +54,7 @@ pub(super) fn adjust_levels(files: &FileSet, problems: &mut [Diagnostic]) {
         let doubt = *doubts
             .entry(span.file)
             .or_insert_with(|| reader_doubt(files, span.file, &source.text));
-        let reason = match files.syntax_kinds.get(problem) {
+        let reason = match problem.syntax.as_ref() {
             Some(SyntaxKind::Malformed(fault)) if libyaml_accepts(&source.text) => {
                 problem.title = format!("this document and the rest of the file are not checked: {fault}");
                 Some("libyaml accepts the file")

@@ -4,10 +4,10 @@ use rayon::prelude::*;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use crate::diagnostics::Place;
+use crate::diagnostics::{Place, SyntaxKind};
 use crate::document::json::JsonSlice;
 use crate::document::stream::{PartKind, split_stream};
-use crate::document::yaml::{self, SyntaxKind};
+use crate::document::yaml;
 use crate::document::{Node, Source, Span, plain};
 use crate::kubernetes::lists::{has_object_shape, item_defaults, unpack_list, with_defaults};
 use crate::kubernetes::tree::ObjectTree;
@@ -184,7 +184,7 @@ fn read_json<T: Send>(
 
 /// The documents of a text, and the doubts about them.
 pub(super) fn read_documents(source: &Source, file: u32) -> Result<(Vec<Node>, Vec<SourceError>), SourceError> {
-    let parsed = yaml::parse_foreign_with_kinds(source, file);
+    let parsed = yaml::parse_foreign(source, file);
     let mut gaps = Vec::new();
     for problem in &parsed.problems {
         let span = if let Place::Span(span) = problem.primary.place {
@@ -194,7 +194,7 @@ pub(super) fn read_documents(source: &Source, file: u32) -> Result<(Vec<Node>, V
         };
         let error = |hint: &str| error_at(source, span, &problem.title, hint);
         let fix = problem.fix.as_deref().unwrap_or("correct this line");
-        match parsed.kinds.get(problem) {
+        match problem.syntax.as_ref() {
             // Many charts repeat a label.
             Some(SyntaxKind::DuplicateKey { same_value: true }) => {}
             Some(SyntaxKind::DuplicateKey { .. }) if source.position(span.start).column > 1 => {
@@ -214,11 +214,7 @@ pub(super) fn read_documents(source: &Source, file: u32) -> Result<(Vec<Node>, V
 
 /// Whether a text has a document in the shape of an object.
 pub(super) fn has_manifest(source: &Source) -> bool {
-    source.text.contains("metadata")
-        && yaml::parse_foreign_with_kinds(source, 0)
-            .documents
-            .iter()
-            .any(has_object_shape)
+    source.text.contains("metadata") && yaml::parse_foreign(source, 0).documents.iter().any(has_object_shape)
 }
 
 fn find_json_error(source: &Source) -> Option<SourceError> {

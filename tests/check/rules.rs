@@ -211,14 +211,6 @@ fn no_rule_finds_anything_in_the_base_of_the_fixtures() {
 }
 
 #[test]
-fn the_library_returns_no_measure_among_the_fields_of_a_finding() {
-    let loaded = load_fixture(&root().join("TG001/fail.yaml"));
-    let findings = rules::check(loaded.blueprint.as_ref().unwrap());
-    let miss = findings.iter().find(|finding| finding.id == "TG001").unwrap();
-    assert!(miss.rests_on.is_empty(), "{:?}", miss.rests_on);
-}
-
-#[test]
 fn the_catalogue_is_whole() {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/rules");
     let mut ids = BTreeSet::new();

@@ -406,7 +406,7 @@ fn a_fault_is_found_in_whichever_region_has_it() {
             "{path}: {problems:?}"
         );
         // With template overrides all regions are read together; without them, one after the other.
-        let found = |overrides| hagen::rules::rendered::check(blueprint, &loaded.document, &set, &[], overrides);
+        let found = |overrides| hagen::rules::rendered::check(blueprint, &loaded.document, set.clone(), &[], overrides);
         let by_region = found(false);
         assert!(
             by_region

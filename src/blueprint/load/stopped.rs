@@ -60,7 +60,7 @@ fn last_root_with(region: &str, files: &Files, base: &Node, environment: Option<
 }
 
 fn resolve_former(document: &Document, environment: Option<&str>) -> Result<Blueprint, Vec<Diagnostic>> {
-    let (schema_errors, ..) = validate::validate_with_misspellings(&document.root);
+    let (schema_errors, _) = validate::validate(&document.root);
     if !schema_errors.is_empty() {
         return Err(schema_errors);
     }

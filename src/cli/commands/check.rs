@@ -395,7 +395,7 @@ impl BlueprintChecker<'_> {
             .rego
             .map(|rego| rego.evaluate(blueprint, document, &set, output))
             .transpose()?;
-        let shown = rendered::check_owned(blueprint, document, set, &found.findings, self.has_custom_templates);
+        let shown = rendered::check(blueprint, document, set, &found.findings, self.has_custom_templates);
         found
             .findings
             .extend(shown.into_iter().chain(of_policies.into_iter().flatten()));

@@ -108,7 +108,7 @@ fn collect_listed(args: &Check, collected: &mut CollectedFiles, output: &mut Con
         if !KUSTOMIZATION_NAMES.iter().any(|own| list.ends_with(own)) {
             continue;
         }
-        let (documents, _) = yaml::parse_foreign(&Source::new(name.clone(), text.clone()), 0);
+        let yaml::ParsedYaml { documents, .. } = yaml::parse_foreign(&Source::new(name.clone(), text.clone()), 0);
         for entry in documents.iter().flat_map(listed_paths) {
             let path = paths::normalize(&list.with_file_name(entry));
             let mut candidates = KUSTOMIZATION_NAMES.map(|own| path.join(own)).into_iter().chain([path]);

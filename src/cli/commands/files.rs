@@ -474,7 +474,7 @@ fn is_valid_when_filled(text: &str) -> bool {
     }
     filled != text
         && yaml::parse_foreign(&Source::new("filled", filled), 0)
-            .1
+            .problems
             .iter()
             .all(|problem| problem.id != "BP001")
 }

@@ -69,7 +69,7 @@ pub(super) fn reject_sources(named: &[PathBuf], inputs: &[Decoded]) -> Option<Lo
 
 /// The span that shows a file is for another program; `None` if it may be an invalid blueprint.
 fn foreign_span(source: &Source, file: u32) -> Option<Span> {
-    let (documents, _) = yaml::parse_foreign(source, file);
+    let yaml::ParsedYaml { documents, .. } = yaml::parse_foreign(source, file);
     if documents.is_empty()
         || documents
             .iter()

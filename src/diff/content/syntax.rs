@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 use crate::document::{Source, plain, yaml};
 
 pub(super) fn parse_yaml(text: &str) -> Option<Value> {
-    let (documents, problems) = yaml::parse_foreign(&Source::new(String::new(), text.to_owned()), 0);
+    let yaml::ParsedYaml { documents, problems } = yaml::parse_foreign(&Source::new(String::new(), text.to_owned()), 0);
     let [document] = &documents[..] else { return None };
     problems.is_empty().then(|| plain::json(document))
 }

@@ -61,7 +61,7 @@ pub(super) struct RenderedDiffObject {
 /// The objects in a text.
 pub(crate) fn parse_objects(path: &str, text: &str) -> Result<Vec<Value>, String> {
     let source = Source::new(path.to_owned(), text.to_owned());
-    let (documents, problems) = yaml::parse_foreign(&source, 0);
+    let yaml::ParsedYaml { documents, problems } = yaml::parse_foreign(&source, 0);
     if let Some(problem) = problems.first() {
         return Err(format!("{path}: {}", problem.title));
     }

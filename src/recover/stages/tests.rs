@@ -258,7 +258,8 @@ fn region_objects(set: &ArtifactSet, region: &str) -> Vec<Value> {
     let files = set
         .values()
         .filter(|file| file.kind == ArtifactKind::Kubernetes && file.region.as_deref() == Some(region));
-    let nodes = files.flat_map(|file| yaml::parse_foreign(&Source::new(file.path.clone(), file.text.clone()), 0).0);
+    let nodes =
+        files.flat_map(|file| yaml::parse_foreign(&Source::new(file.path.clone(), file.text.clone()), 0).documents);
     nodes.map(|node| plain::json(&node)).collect()
 }
 

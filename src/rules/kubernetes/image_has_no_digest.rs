@@ -36,9 +36,6 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Blueprint(find_images_without_digest),
 };
 
-/// `--since` tells this finding from the other finding of the rule by its title.
-pub(crate) const NO_DIGEST_TITLE: &str = "an image has no digest";
-
 fn find_images_without_digest(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     find_clusters_without_image(blueprint, findings);
 
@@ -64,7 +61,8 @@ fn find_images_without_digest(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         format!("the first of {count} such images")
     };
     findings.push(
-        RULE.finding(Place::Value(first.clone()), NO_DIGEST_TITLE)
+        RULE.finding(Place::Value(first.clone()), "an image has no digest")
+            .notable_as(NotableFault::ImagesWithoutDigest)
             .label(label)
             .because("a tag can move, so a rollback or a recovery may start another image (R-K8-02)")
             .fix("append the digest that `crane digest IMAGE` prints, or turn K8130 off if your tags are immutable"),

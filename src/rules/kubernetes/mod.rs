@@ -80,8 +80,6 @@ mod zone_loss_leaves_too_few_pods;
 mod zones_left_out;
 
 pub(crate) use flux_empties_a_shell_variable::report_undefined_variable;
-pub(super) use image_has_no_digest::NO_DIGEST_TITLE;
-pub(super) use one_instance_on_the_way::only_pod_title;
 
 use super::rule::{Check, PlanCheckFn, Rule};
 use super::view::View;

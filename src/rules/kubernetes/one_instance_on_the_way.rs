@@ -175,8 +175,7 @@ fn request_path(blueprint: &Blueprint) -> (Vec<&Service>, Vec<RequestPathStore<'
     )
 }
 
-/// `--since` finds the finding about a workload by this title, because its place may be in an autoscaler or a patch.
-pub(crate) fn only_pod_title(who: &str, workload: &str) -> String {
+fn only_pod_title(who: &str, workload: &str) -> String {
     format!("{who} depend on the only pod of `{workload}`")
 }
 
@@ -205,7 +204,8 @@ fn check_service(blueprint: &Blueprint, service: &Service, region: &Region, find
             only_pod_title("requests", &service.name),
             "the service is down while the pod is replaced after a node loss, a node drain or a crash",
             fix,
-        );
+        )
+        .notable_as(NotableFault::OnlyPod(service.name.clone()));
 
         // `--fix` must not split the data of a datastore among three pods.
         let can_add_pods = !is_datastore && service.spec.replicas.max.is_none_or(|max| max >= 3);
@@ -332,7 +332,9 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
             .finding(least.place, only_pod_title(who, &object_label(workload.object)))
             .label(least.label);
         if let Some((place, label)) = sender {
-            found = found.also(place, label);
+            found = found
+                .also(place, label)
+                .notable_as(NotableFault::OnlyPod(object_label(workload.object)));
         }
         found.level = if workload.is_bare() {
             Level::Info

@@ -74,8 +74,6 @@ mod two_members_share_an_identity;
 mod two_standbys_share_a_slot;
 mod writes_reach_a_standby;
 
-pub(super) use slots_may_fill_the_disk::full_disk_title;
-
 use super::Rule;
 
 mod config_files;

@@ -53,9 +53,10 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Both(find_unbounded_slots, find_unbounded_slots_in_files),
 };
 
-/// `--since` finds the finding about a datastore by this title.
-pub(crate) fn full_disk_title(store: &str) -> String {
-    format!("a standby that is down may fill the disk of `{}`", store.escape_debug())
+fn full_disk_finding(place: Place, store: &str) -> Diagnostic {
+    let title = format!("a standby that is down may fill the disk of `{}`", store.escape_debug());
+    RULE.finding(place, title)
+        .notable_as(NotableFault::UnboundedSlots(store.to_owned()))
 }
 
 /// The WAL that a slot may keep, if the volume cannot hold it.
@@ -107,22 +108,21 @@ fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             }
             _ => format!("an inactive slot keeps WAL {limit}, until the disk is full (F-PG-03)"),
         };
-        let mut finding = RULE
-            .finding(
-                Place::Value(parameter_path(cluster, "max_slot_wal_keep_size")),
-                full_disk_title(&cluster.name),
-            )
-            .worse_if_higher(kept)
-            .because(why)
-            .fix(match volume {
-                Some(volume) => {
-                    format!(
-                        "leave it out: hagen then sets a fifth of the volume, {}MB",
-                        volume.mebibytes() / 5
-                    )
-                }
-                None => "leave it out: hagen then sets a limit".to_owned(),
-            });
+        let mut finding = full_disk_finding(
+            Place::Value(parameter_path(cluster, "max_slot_wal_keep_size")),
+            &cluster.name,
+        )
+        .worse_if_higher(kept)
+        .because(why)
+        .fix(match volume {
+            Some(volume) => {
+                format!(
+                    "leave it out: hagen then sets a fifth of the volume, {}MB",
+                    volume.mebibytes() / 5
+                )
+            }
+            None => "leave it out: hagen then sets a limit".to_owned(),
+        });
         if volume.is_some() {
             finding = finding.also(
                 Place::Value(path!["postgres", cluster.name, "storage", "size"]),
@@ -144,8 +144,7 @@ fn find_unbounded_slots_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
             None => slot_evidence(server, read),
         };
         let Some(place) = place else { continue };
-        let mut finding = RULE
-            .finding(place, full_disk_title(server.name()))
+        let mut finding = full_disk_finding(place, server.name())
             .worse_if_higher(Amount::Unbounded)
             .label(if limit.is_some() {
                 "no limit"
@@ -204,7 +203,7 @@ fn find_unbounded_slots_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic
             None => return None,
         };
         Some(
-            RULE.finding(place, full_disk_title(store.name))
+            full_disk_finding(place, store.name)
                 .worse_if_higher(kept)
                 .label(label)
                 .because("an inactive slot keeps all WAL until the disk is full, and the primary stops (F-PG-03)")

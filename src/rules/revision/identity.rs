@@ -2,7 +2,6 @@
 
 use crate::diagnostics::Diagnostic;
 use crate::knowledge::image::ImageName;
-use crate::rules::measure::identity_of;
 
 /// The rules whose title varies with a value, although the fault at that place stays the same.
 const IDENTIFIED_BY_PLACE: [&str; 6] = ["K8002", "K8010", "K8109", "PG002", "RB011", "TG004"];
@@ -12,8 +11,8 @@ pub(super) fn identifying_words(finding: &Diagnostic) -> String {
     if IDENTIFIED_BY_PLACE.contains(&&*finding.id) {
         return String::new();
     }
-    if let Some(identity) = identity_of(finding) {
-        return identity.to_string();
+    if !finding.identity.is_empty() {
+        return finding.identity.join("\n");
     }
     let words = finding.title.split_whitespace();
     let words = words.map(|word| strip_image_version(word.trim_end_matches([',', ':'])));

@@ -6,10 +6,8 @@ mod sighting;
 
 use std::collections::BTreeMap;
 
-use super::kubernetes::{NO_DIGEST_TITLE, only_pod_title};
 use super::level::lower;
-use super::postgres::full_disk_title;
-use crate::diagnostics::{BaselineState, Diagnostic, Level, Place};
+use crate::diagnostics::{BaselineState, Diagnostic, Level, NotableFault, Place};
 use crate::document::Document;
 pub(crate) use inventory::RevisionInventory;
 use sighting::{FaultKey, FindingSighting};
@@ -61,14 +59,20 @@ impl RevisionComparison {
     ) {
         let mut excuses = BTreeMap::new();
         for name in self.now.new_applications(&self.before) {
-            excuses.insert(only_pod_title("requests", name), "this change adds the application");
+            excuses.insert(
+                NotableFault::OnlyPod(name.to_owned()),
+                "this change adds the application",
+            );
         }
         for name in self.now.newly_replicated_stores(&self.before) {
-            excuses.insert(full_disk_title(name), "this change adds the first standby");
+            excuses.insert(
+                NotableFault::UnboundedSlots(name.to_owned()),
+                "this change adds the first standby",
+            );
         }
 
         for finding in findings {
-            if let Some(excuse) = excuses.get(&finding.title)
+            if let Some(excuse) = finding.notable.as_ref().and_then(|fault| excuses.get(fault))
                 && !has_configured_level(finding)
             {
                 lower(finding, Level::Info, excuse);
@@ -87,7 +91,7 @@ impl RevisionComparison {
         } in current
         {
             // One finding stands for all images without a digest, so the old finding would hide this loss.
-            if let Some(field) = lost_digest.filter(|_| finding.title == NO_DIGEST_TITLE) {
+            if let Some(field) = lost_digest.filter(|_| finding.notable == Some(NotableFault::ImagesWithoutDigest)) {
                 finding.primary.place = Place::Value(field.clone());
                 "had a digest before this change".clone_into(&mut finding.primary.text);
             } else {

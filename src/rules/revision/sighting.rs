@@ -2,10 +2,10 @@
 
 use super::identity::identifying_words;
 use super::inventory::RevisionInventory;
+use crate::diagnostics::Measure;
 use crate::diagnostics::{Diagnostic, Level};
 use crate::document::Document;
 use crate::rules::baseline;
-use crate::rules::measure::{Measure, measures_of};
 
 /// The rules that report a fault of the whole system at its first example. That place changes when an application is
 /// added or removed.
@@ -62,7 +62,7 @@ impl FindingSighting {
             environment: environment.map(str::to_owned),
             file: source.map(|source| source.name.clone()).unwrap_or_default(),
             subject: finding.about.clone().unwrap_or_default(),
-            measures: measures_of(finding),
+            measures: finding.measures.clone(),
         }
     }
 

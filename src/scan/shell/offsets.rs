@@ -124,7 +124,7 @@ mod tests {
         ];
         for form in forms {
             let source = Source::new("a.yaml", form);
-            let (documents, problems) = yaml::parse_foreign(&source, 0);
+            let yaml::ParsedYaml { documents, problems } = yaml::parse_foreign(&source, 0);
             assert!(problems.is_empty(), "{form}");
             let node = documents[0].get("a").unwrap();
             let text = &node.scalar().unwrap().text;

@@ -40,7 +40,7 @@ impl LocatedValue {
 
     /// A source that is not valid YAML stays a text.
     fn parse(source: Source) -> Self {
-        let (documents, problems) = yaml::parse_foreign(&source, 0);
+        let yaml::ParsedYaml { documents, problems } = yaml::parse_foreign(&source, 0);
         let mut value = json!({});
         for document in documents.iter().filter(|document| document.is_set()) {
             merge_values(&mut value, &plain::json(document));
