@@ -16,7 +16,7 @@ pub(crate) fn count_members(blueprint: &Blueprint, store: &DeclaredStore) -> Opt
         .iter()
         .filter_map(|name| blueprint.service(name.as_str()));
     let pods = services
-        .map(|service| count_replicas(service))
+        .map(count_replicas)
         .sum::<Option<u32>>()?
         .max(store.places.len() as u32);
     store

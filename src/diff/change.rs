@@ -2,10 +2,13 @@
 
 use std::borrow::Cow;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::advice::{RatingAdvice, Remedy};
 use crate::document::Path;
+use crate::kubernetes::id::ObjectId;
 
 /// The impact of applying a change, from least to most dangerous.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, clap::ValueEnum)]
@@ -60,6 +63,24 @@ pub struct RiskRating {
     pub why: Cow<'static, str>,
     /// Instructions to follow instead of a plain apply.
     pub how: Option<Cow<'static, str>>,
+    pub(super) basis: RatingBasis,
+    /// The step that `how` names.
+    pub(super) remedy: Option<Remedy>,
+}
+
+/// What a rating rests on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum RatingBasis {
+    /// A rule knows the change.
+    Rated,
+    /// A rule knows the change, and `render` refuses to write it.
+    Refused,
+    /// No rule knows the change, so it counts as the highest risk.
+    Unrated,
+    /// No rule knows the change, and `--accept-unrated` names it.
+    Accepted,
+    /// No rule knows this change to a hand-written object, so it counts as a reload.
+    Routine,
 }
 
 impl RiskRating {
@@ -69,6 +90,8 @@ impl RiskRating {
             risk,
             why: why.into(),
             how: None,
+            basis: RatingBasis::Rated,
+            remedy: None,
         }
     }
 
@@ -87,7 +110,7 @@ impl RiskRating {
 
     /// Sets the instructions.
     #[must_use]
-    pub fn by(mut self, how: impl Into<Cow<'static, str>>) -> Self {
+    pub(crate) fn by(mut self, how: impl Into<RatingAdvice>) -> Self {
         self.set_how(how);
         self
     }
@@ -159,6 +182,50 @@ impl Change {
     }
 }
 
+/// A line of a file, which is named as `hagen check` names it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+pub struct ManifestLine {
+    pub file: String,
+    pub line: usize,
+}
+
+/// What the subject of a difference is.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum SubjectKind {
+    /// A Kubernetes object.
+    Object(ObjectId),
+    /// A file, by its path.
+    File(String),
+    /// A rule of Prometheus, by its name.
+    Rule(String),
+    /// A Route 53 record set.
+    Record,
+    /// A Route 53 health check.
+    HealthCheck,
+    /// The entries of one host in the DNS registry.
+    Registry,
+    /// A Terraform resource, by its address.
+    Resource(String),
+    /// The changes that others have made to a Terraform resource, by its address.
+    Drift(String),
+    /// Anything else, such as a running server.
+    Other,
+}
+
+impl SubjectKind {
+    /// The Kubernetes kind; empty for anything but an object.
+    pub(super) fn object_kind(&self) -> &str {
+        match self {
+            Self::Object(id) => &id.kind,
+            _ => "",
+        }
+    }
+
+    pub(super) fn is_file_ending_with(&self, suffix: &str) -> bool {
+        matches!(self, Self::File(path) if path.ends_with(suffix))
+    }
+}
+
 /// An object or a file that is different.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Difference {
@@ -166,8 +233,10 @@ pub struct Difference {
     pub region: Option<String>,
     /// The rendered file; where nothing is rendered any more, the source that shows it.
     pub artifact: String,
-    /// The object, such as `Deployment shop/api`, or the file path.
+    /// The name for people, such as `Deployment shop/api` or a file path.
     pub subject: String,
+    /// What that name stands for.
+    pub kind: SubjectKind,
     /// The kind of difference.
     pub what: ChangeKind,
     /// The changed fields. An empty path means the whole object.
@@ -179,6 +248,8 @@ pub struct Difference {
     pub moved_from: Option<String>,
     /// The changed lines of a file that is compared as text.
     pub hunks: Vec<Hunk>,
+    /// In a hand-written file, the line of the most dangerous change. A removal has its old line.
+    pub line: ManifestLine,
 }
 
 /// Changed lines of a file, with a few unchanged ones around them.
@@ -193,6 +264,22 @@ pub struct Hunk {
 }
 
 impl Difference {
+    /// A difference that has no region and no origin.
+    pub fn new(artifact: &str, subject: String, kind: SubjectKind, what: ChangeKind, changes: Vec<Change>) -> Self {
+        Self {
+            region: None,
+            artifact: artifact.to_owned(),
+            subject,
+            kind,
+            what,
+            changes,
+            origin: None,
+            moved_from: None,
+            hunks: Vec::new(),
+            line: ManifestLine::default(),
+        }
+    }
+
     /// The highest risk of its changes.
     pub fn risk(&self) -> Risk {
         self.changes
@@ -203,9 +290,18 @@ impl Difference {
     }
 
     pub(super) fn is_alert_rules(&self) -> bool {
-        self.subject.starts_with("PrometheusRule ")
-            || self.subject.ends_with(".rules.yaml")
-            || self.subject.contains("google_monitoring_alert_policy.")
+        match &self.kind {
+            SubjectKind::Object(id) => id.kind == "PrometheusRule",
+            SubjectKind::File(path) => path.ends_with(".rules.yaml"),
+            SubjectKind::Resource(address) | SubjectKind::Drift(address) => {
+                address.contains("google_monitoring_alert_policy.")
+            }
+            SubjectKind::Rule(_)
+            | SubjectKind::Record
+            | SubjectKind::HealthCheck
+            | SubjectKind::Registry
+            | SubjectKind::Other => false,
+        }
     }
 
     pub(crate) fn is_monitoring(&self) -> bool {
@@ -214,5 +310,18 @@ impl Difference {
 
     pub(super) fn sort_key(&self) -> (Option<&str>, &str, &str) {
         (self.region.as_deref(), &self.artifact, &self.subject)
+    }
+}
+
+#[cfg(test)]
+impl Difference {
+    /// The difference of an object that is written as `Kind namespace/name`, or else of a file.
+    pub(super) fn for_test(subject: &str, what: ChangeKind, change: Change) -> Self {
+        let object = subject.split_once(' ').and_then(|(kind, rest)| {
+            let (namespace, name) = rest.split_once('/')?;
+            ObjectId::of(&serde_json::json!({"kind": kind, "metadata": {"namespace": namespace, "name": name}}))
+        });
+        let kind = object.map_or_else(|| SubjectKind::File(subject.to_owned()), SubjectKind::Object);
+        Self::new("", subject.to_owned(), kind, what, vec![change])
     }
 }

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::finishing::{CREATE_SECRET_KEYS, OVERWRITE_SETTINGS, host_script};
-use super::{Change, ChangeKind, Difference, Risk, standby_limits};
+use super::{Change, ChangeKind, Difference, Remedy, Risk, standby_limits};
 use crate::blueprint::{Blueprint, Postgres, Redis, Region};
 use crate::document::Path;
 use crate::path;
@@ -43,7 +43,7 @@ pub(super) fn script_notes(blueprint: &Blueprint, differences: &[Difference]) ->
 
 fn secrets_note(differences: &[Difference]) -> Option<String> {
     let mut changes = differences.iter().flat_map(|difference| &difference.changes);
-    let needs_keys = changes.any(|change| change.graded.how.as_deref() == Some(CREATE_SECRET_KEYS));
+    let needs_keys = changes.any(|change| change.graded.remedy == Some(Remedy::CreateSecretKeys));
     needs_keys.then(|| CREATE_SECRET_KEYS.to_owned())
 }
 
@@ -108,7 +108,7 @@ impl<'a> FinishingScript<'a> {
             .flat_map(|difference| &difference.changes)
             .filter_map(|change| self.advised_options(change))
             // Whether to discard a value that was set by hand is the user's choice, which the change itself explains.
-            .filter(|options| !options.contains(OVERWRITE_SETTINGS))
+            .filter(|options| options.trim_start() != OVERWRITE_SETTINGS)
             .collect();
         if options.is_empty() {
             return None;
@@ -158,11 +158,9 @@ impl<'a> FinishingScript<'a> {
 
     /// The options that follow the script in the advice, with their leading space. `None` if it is not named.
     fn advised_options<'c>(&self, change: &'c Change) -> Option<&'c str> {
-        let (_, rest) = change.graded.how.as_deref()?.split_once(&self.command)?;
-        if rest.starts_with(" --") {
-            rest.split('`').next()
-        } else {
-            Some("")
+        match &change.graded.remedy {
+            Some(Remedy::Script { command, options }) if *command == self.command => Some(options),
+            _ => None,
         }
     }
 }

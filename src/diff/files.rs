@@ -4,7 +4,7 @@ use serde_json::Value;
 use similar::{ChangeTag, TextDiff};
 
 use super::content::{FileFormat, TreePair, compare_file};
-use super::{Change, ChangeKind, Comparison, Difference, Hunk};
+use super::{Change, ChangeKind, Comparison, Difference, Hunk, SubjectKind};
 use crate::blueprint::Blueprint;
 use crate::blueprint::version::VERSION;
 use crate::render::artifact::is_chaos;
@@ -81,13 +81,13 @@ pub(crate) fn compare_tree(
         };
         all.differences.push(Difference {
             region: file.region.clone(),
-            artifact: path.clone(),
-            subject: path.clone(),
-            what: ChangeKind::Left,
-            changes: vec![change],
-            origin: None,
-            moved_from: None,
-            hunks: Vec::new(),
+            ..Difference::new(
+                path,
+                path.clone(),
+                SubjectKind::File(path.clone()),
+                ChangeKind::Left,
+                vec![change],
+            )
         });
     }
     Ok(all)
@@ -134,13 +134,14 @@ pub(crate) fn provenance_notes(blueprint: &Blueprint, tree: &Tree) -> Comparison
 fn file_difference(artifact: &Artifact, kind: ChangeKind, changes: Vec<Change>) -> Difference {
     Difference {
         region: artifact.region.clone(),
-        artifact: artifact.path.clone(),
-        subject: artifact.path.clone(),
-        what: kind,
-        changes,
         origin: super::origin_field(artifact),
-        moved_from: None,
-        hunks: Vec::new(),
+        ..Difference::new(
+            &artifact.path,
+            artifact.path.clone(),
+            SubjectKind::File(artifact.path.clone()),
+            kind,
+            changes,
+        )
     }
 }
 

@@ -1,7 +1,7 @@
 //! Names the script that finishes a change after the apply. The rules for single fields know neither the region nor
 //! the datastore, so their advice has a placeholder for its path.
 
-use super::{Change, Difference, Risk, RiskRating};
+use super::{Change, Difference, RatingAdvice, Remedy, Risk, RiskRating, SubjectKind};
 use crate::blueprint::raw::Replication;
 use crate::blueprint::{Blueprint, Postgres, Redis};
 use crate::path;
@@ -9,7 +9,6 @@ use crate::render::ArtifactSet;
 
 pub(super) const PATRONI_ROLL: &str = "REGION/patroni/CLUSTER/roll.sh";
 pub(super) const REDIS_ROLL: &str = "REGION/redis/CLUSTER/roll.sh";
-pub(super) const LOAD_REDIS_USERS: &str = "update the users file of Redis, and load it";
 pub(super) const CREATE_SECRET_KEYS: &str =
     "before the apply, create the missing keys of Secrets with `secrets.sh`; `hagen preflight` lists them";
 pub(super) const OVERWRITE_SETTINGS: &str = "--overwrite-settings";
@@ -37,14 +36,14 @@ pub(super) fn name_scripts(blueprint: &Blueprint, set: &ArtifactSet, difference:
             }
         }
         if let Some(redis) = redis {
-            advise_redis(redis, region, &difference.subject, change);
+            advise_redis(redis, region, &difference.kind, change);
         }
         fill_in(change, KUSTOMIZATION, &format!("{region}/kubernetes"));
     }
 }
 
 /// On hosts, the playbook restarts the nodes itself, but leaves other nodes as primaries.
-fn advise_redis(redis: &Redis, region: &str, subject: &str, change: &mut Change) {
+fn advise_redis(redis: &Redis, region: &str, subject: &SubjectKind, change: &mut Change) {
     let directory = format!("{region}/redis/{}", redis.name);
     if redis.spec.is_standalone() && turns_append_only_on(change) {
         change.graded = RiskRating::new(
@@ -54,12 +53,14 @@ fn advise_redis(redis: &Redis, region: &str, subject: &str, change: &mut Change)
     }
     if change.graded.risk == Risk::RollingRestart {
         if is_redis_pod_setting(change) {
-            change.graded.set_how(format!("after the apply, run `{REDIS_ROLL}`"));
-        } else if subject.ends_with("/redis.conf") {
-            change.graded.set_how(format!(
-                "the playbook restarts one node at a time with restart.sh; then run `{directory}/reshard.sh`, which \
-                 restores the declared primaries"
-            ));
+            change.graded.set_how(roll_advice(REDIS_ROLL, ""));
+        } else if subject.is_file_ending_with("/redis.conf") {
+            let script = format!("{directory}/reshard.sh");
+            let text = format!(
+                "the playbook restarts one node at a time with restart.sh; then run `{script}`, which restores the \
+                 declared primaries"
+            );
+            change.graded.set_how(RatingAdvice::script(&script, text));
         }
     }
     fill_in(change, REDIS_ROLL, &format!("{directory}/roll.sh"));
@@ -72,11 +73,13 @@ fn advise_redis(redis: &Redis, region: &str, subject: &str, change: &mut Change)
     } else {
         "run `global/machines/secrets.sh` again, then the playbook, which restarts one node at a time".to_owned()
     };
-    fill_in(change, LOAD_REDIS_USERS, &load_users);
+    if change.graded.remedy == Some(Remedy::LoadRedisUsers) {
+        change.graded.set_how(load_users);
+    }
 
     // TLS passes through the router, so its clients compare its name with the certificate of the nodes.
     let router = crate::blueprint::names::redis_router(&redis.name);
-    let is_router_service = subject.starts_with("Service ") && subject.ends_with(&format!("/{router}"));
+    let is_router_service = matches!(subject, SubjectKind::Object(id) if id.kind == "Service" && id.name == router);
     let is_new = change.at.is_empty() && change.what == super::ChangeKind::Missing;
     if is_router_service && is_new && redis.spec.tls.is_some() {
         let advice = format!("first make sure that the certificate of Redis names `{router}`, or clients refuse it");
@@ -102,8 +105,9 @@ fn advise_roll(cluster: &Postgres, change: &mut Change) {
         change.graded.risk = Risk::BriefOutage;
         change.graded.why = "the old limit applies until the members restart, which needs one switchover".into();
     } else if is_local_setting(change) && change.graded.risk == Risk::Reload {
-        let advice = format!("after the apply, run `{PATRONI_ROLL}`, which reloads the file");
-        change.graded.set_how(advice);
+        change
+            .graded
+            .set_how(roll_advice(PATRONI_ROLL, ", which reloads the file"));
     }
 
     let replaces_pods = change.at.starts_with("spec.template") && change.graded.risk == Risk::BriefOutage;
@@ -146,8 +150,22 @@ pub(super) fn host_script(blueprint: &Blueprint, cluster: &Postgres, region: &st
     Some(format!("{}/restart.sh", members.first()?.config))
 }
 
+/// The advice to run a roll.sh after the apply. `rest` continues the sentence.
+pub(super) fn roll_advice(script: &str, rest: &str) -> RatingAdvice {
+    RatingAdvice::script(script, format!("after the apply, run `{script}`{rest}"))
+}
+
+/// Replaces a placeholder in the advised script and its options, and in the instructions that name them.
 fn fill_in(change: &mut Change, placeholder: &str, path: &str) {
-    if let Some(how) = change.graded.how.as_mut().filter(|how| how.contains(placeholder)) {
-        *how = how.replace(placeholder, path).into();
+    let RiskRating {
+        how: Some(how),
+        remedy: Some(Remedy::Script { command, options }),
+        ..
+    } = &mut change.graded
+    else {
+        return;
+    };
+    for text in [how.to_mut(), command, options] {
+        *text = text.replace(placeholder, path);
     }
 }

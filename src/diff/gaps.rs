@@ -4,16 +4,10 @@ use super::Comparison;
 use crate::blueprint::Blueprint;
 use crate::render::{Family, Selection};
 
-// `Comparison` is released with public fields only, so it cannot gain a list. Only this module knows the marker.
-const GAP: &str = "not compared: ";
-
 impl Comparison {
     pub(super) fn add_gap(&mut self, subject: &str, reason: &str) {
-        self.unknown.push(format!("{GAP}{subject}: {reason}"));
-    }
-
-    pub(crate) fn gap_count(&self) -> usize {
-        self.unknown.iter().filter(|note| note.starts_with(GAP)).count()
+        self.unknown.push(format!("not compared: {subject}: {reason}"));
+        self.gaps += 1;
     }
 
     /// `--only kubernetes` reads like "all manifests", but those of a datastore belong to the family of its engine.

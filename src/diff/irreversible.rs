@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
+use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating, SubjectKind};
 use crate::blueprint::names::env_prefix;
 use crate::blueprint::{Blueprint, NeedTarget, fence};
 use crate::document::url::UrlParts;
@@ -55,7 +55,7 @@ fn rate_major_versions(difference: &mut Difference) {
     let mut restart = None;
     let changes = difference.changes.iter_mut();
     for change in changes.filter(|change| is_routine(change) && !is_database_tool(change)) {
-        if let Some(versions) = MajorVersions::from_change(&difference.subject, change) {
+        if let Some(versions) = MajorVersions::from_change(&difference.kind, change) {
             let known = std::mem::replace(&mut change.graded, versions.rating());
             if known.risk == Risk::BriefOutage {
                 restart = Some(Change::of_pod_template(known));
@@ -100,13 +100,13 @@ struct MajorVersions {
 }
 
 impl MajorVersions {
-    fn from_change(subject: &str, change: &Change) -> Option<Self> {
+    fn from_change(subject: &SubjectKind, change: &Change) -> Option<Self> {
         let before = change
             .before
             .as_ref()?
             .as_str()
             .filter(|_| change.at.ends_with(".image"))?;
-        let is_store = subject.starts_with("StatefulSet ") || KnownEngine::from_image(before).is_some();
+        let is_store = subject.object_kind() == "StatefulSet" || KnownEngine::from_image(before).is_some();
         let deployed = major_version(before, is_store)?;
         let rendered = major_version(change.after.as_ref()?.as_str()?, is_store)?;
         (deployed != rendered).then_some(Self {
@@ -130,9 +130,9 @@ impl Comparison {
     /// unrated, because it may not read today's data.
     #[cfg_attr(not(feature = "live"), allow(dead_code, reason = "only `recover ready` asks"))]
     pub(crate) fn keep_newer_images(&mut self) {
-        for Difference { subject, changes, .. } in &mut self.differences {
+        for Difference { kind, changes, .. } in &mut self.differences {
             for change in changes.iter_mut().filter(|change| !change.graded.is_rated()) {
-                let Some(versions) = MajorVersions::from_change(subject, change) else {
+                let Some(versions) = MajorVersions::from_change(kind, change) else {
                     continue;
                 };
                 if !versions.is_store && versions.deployed > versions.rendered {
@@ -347,16 +347,7 @@ mod tests {
                 owner: None,
                 graded: RiskRating::unrated("another major version"),
             };
-            let difference = Difference {
-                region: None,
-                artifact: String::new(),
-                subject: subject.to_owned(),
-                what: ChangeKind::Changed,
-                changes: vec![change],
-                origin: None,
-                moved_from: None,
-                hunks: Vec::new(),
-            };
+            let difference = Difference::for_test(subject, ChangeKind::Changed, change);
             let mut comparison = Comparison {
                 differences: vec![difference],
                 ..Comparison::default()

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::content::redis::moved_slots;
-use super::{Change, ChangeKind, Comparison, Risk, RiskRating};
+use super::{Change, ChangeKind, Comparison, RatingAdvice, Risk, RiskRating};
 use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 use crate::render::{Artifact, ArtifactSet};
 use crate::state::datastores::OpenSlots;
@@ -49,8 +49,8 @@ impl<'a> Declared<'a> {
         array_or_empty(&self.value[key]).iter()
     }
 
-    pub(super) fn advice(&self) -> String {
-        format!("once the rendered output is deployed, run {}", self.script)
+    pub(super) fn advice(&self) -> RatingAdvice {
+        RatingAdvice::run(&self.script).after("once the rendered output is deployed,")
     }
 
     fn rating(&self, risk: Risk, why: &'static str) -> RiskRating {
@@ -122,7 +122,7 @@ pub(super) fn compare_views(declared: &Declared<'_>, views: &[&[Member]], open_s
     changes.extend(running.slot_changes(open_slots));
     changes.extend(running.membership_changes());
     let subject = format!("Layout of {}", str_or_empty(&declared.value["cluster"]));
-    Comparison::of_subject(declared.artifact, subject, changes)
+    Comparison::of_server(declared.artifact, subject, changes)
 }
 
 /// Lists every node that any view has. The view with the most working nodes describes a node, because a node that is
@@ -193,10 +193,8 @@ impl RunningLayout<'_> {
         // While all slots are served, a shard without a primary is only new.
         if primary.is_none() && self.covered_slots() < SLOTS {
             let why = "no node serves these slots: their keys cannot be read or written";
-            let rating = RiskRating::new(Risk::BriefOutage, why).by(format!(
-                "start the nodes of the shard, then run {}",
-                self.declared.script
-            ));
+            let rating = RiskRating::new(Risk::BriefOutage, why)
+                .by(RatingAdvice::run(&self.declared.script).after("start the nodes of the shard, then"));
             return vec![missing(format!("{at}.primary"), &shard["primary"], rating)];
         }
 
@@ -219,7 +217,7 @@ impl RunningLayout<'_> {
         // The declared primaries are spread over the zones. After failovers, one zone may hold a majority of them.
         if shard["primary"] != current {
             let rating = RiskRating::new(Risk::Failover, "a failover made another node the primary of the shard")
-                .by(format!("run {}", self.declared.failback_script));
+                .by(RatingAdvice::run(&self.declared.failback_script));
             changes.push(Change::between(
                 format!("{at}.primary"),
                 current.as_str(),

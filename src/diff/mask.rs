@@ -6,6 +6,7 @@ use std::collections::HashMap;
 use serde_json::Value;
 
 use super::Difference;
+use super::SubjectKind;
 use super::mask_scope::{MaskScope, ValuePosition};
 use crate::blueprint::{credential, secrets};
 use crate::knowledge::secrets::search_for_values;
@@ -58,7 +59,7 @@ impl Masks {
         }
         self.recent.clear();
         for change in &mut difference.changes {
-            let position = ValuePosition::of_change(&difference.subject, &change.at);
+            let position = ValuePosition::of_change(&difference.kind, &change.at);
             let is_added = change.before.is_none() && change.at.is_empty();
             if let Some(before) = &mut change.before {
                 self.mask_value(
@@ -106,8 +107,9 @@ impl Masks {
             .flat_map(|hunk| [&mut hunk.before, &mut hunk.after]);
         for rating in difference.changes.iter_mut().map(|change| &mut change.graded) {
             rating.why = search.replace_all(&rating.why, &placeholders).into();
-            if let Some(how) = &rating.how {
-                rating.set_how(search.replace_all(how, &placeholders));
+            // The instructions of an unrated change are fixed, and quote nothing.
+            if let Some(how) = rating.how.as_ref().filter(|_| rating.is_rated()) {
+                rating.how = Some(search.replace_all(how, &placeholders).into());
             }
         }
         for text in lines {
@@ -211,7 +213,7 @@ impl Masks {
         let line = Some(text.trim_end()).filter(|line| line.starts_with('{') && !line.contains('\n'))?;
         let original: Value = serde_json::from_str(line).ok()?;
         let mut masked = original.clone();
-        self.mask_value(&mut masked, ValuePosition::of_change("", ""), side);
+        self.mask_value(&mut masked, ValuePosition::of_change(&SubjectKind::Other, ""), side);
         (masked != original).then(|| masked.to_string())
     }
 
@@ -350,16 +352,7 @@ mod tests {
             owner: None,
             graded: rating,
         };
-        let mut difference = Difference {
-            region: None,
-            artifact: String::new(),
-            subject: subject.to_owned(),
-            what: ChangeKind::Changed,
-            changes: vec![change],
-            origin: None,
-            moved_from: None,
-            hunks: Vec::new(),
-        };
+        let mut difference = Difference::for_test(subject, ChangeKind::Changed, change);
         Masks::default().hide(&mut difference);
         difference.changes[0]
             .before

@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 
 use super::mask::{MaskedSide, NOT_SHOWN, is_distinctive, is_image};
 use super::mask_secrecy::HandwrittenPosition;
-use super::{Change, Difference, Masks};
+use super::{Change, Difference, Masks, SubjectKind};
 use crate::knowledge::secrets::search_for_values;
 use crate::scan::decode_base64;
 
@@ -38,7 +38,7 @@ impl Masks {
 
 /// The values of the Secrets that differ, because another object may repeat them under an innocent name.
 fn changed_secret_values(differences: &[Difference]) -> Vec<String> {
-    let secrets = differences.iter().filter(|it| it.subject.starts_with("Secret "));
+    let secrets = differences.iter().filter(|it| it.kind.object_kind() == "Secret");
     let mut values = Vec::new();
     for change in secrets.flat_map(|secret| &secret.changes) {
         for side in change.before.iter().chain(&change.after) {
@@ -86,7 +86,7 @@ impl<'a> HandwrittenMasks<'a> {
 
     fn hide_difference(&mut self, difference: &mut Difference) {
         for change in &mut difference.changes {
-            self.hide_change(&difference.subject, change);
+            self.hide_change(&difference.kind, change);
         }
         for name in difference.moved_from.iter_mut().chain([&mut difference.subject]) {
             *name = self.replace_known(name);
@@ -96,7 +96,7 @@ impl<'a> HandwrittenMasks<'a> {
         self.masks.mask_quotations(difference);
     }
 
-    fn hide_change(&mut self, subject: &str, change: &mut Change) {
+    fn hide_change(&mut self, subject: &SubjectKind, change: &mut Change) {
         let position = HandwrittenPosition::of_change(subject, &change.at);
         // As in a comparison with a cluster, a variable shows only if both sides have it.
         let is_paired = change.before.is_some() && change.after.is_some();
@@ -150,7 +150,7 @@ impl<'a> HandwrittenMasks<'a> {
                 ("value", Some(pointer), _) => HandwrittenPosition::of_pointer(pointer),
                 // Helm's parameters are named by their paths.
                 ("value", None, Some(name)) if position.field.name == "parameters" => {
-                    HandwrittenPosition::of_change("", name)
+                    HandwrittenPosition::of_change(&SubjectKind::Other, name)
                 }
                 ("value", None, Some(name)) => position.named(name).enter_key(&key),
                 _ => position.enter_key(&key),
@@ -197,7 +197,11 @@ impl<'a> HandwrittenMasks<'a> {
         let mut masked = original.clone();
         self.depth += 1;
         for document in &mut masked {
-            self.hide_value(document, HandwrittenPosition::of_change("", ""), MaskedSide::UNPAIRED);
+            self.hide_value(
+                document,
+                HandwrittenPosition::of_change(&SubjectKind::Other, ""),
+                MaskedSide::UNPAIRED,
+            );
         }
         self.depth -= 1;
 

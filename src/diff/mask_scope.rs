@@ -1,5 +1,7 @@
 //! Tracks where a value stands in an object or a file, as far as that decides about its mask.
 
+use super::SubjectKind;
+
 /// The kind of place.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum MaskScope {
@@ -57,13 +59,13 @@ pub(super) struct ValuePosition<'a> {
 
 impl<'a> ValuePosition<'a> {
     /// Follows a path such as `containers[api].env[db.url].value` or `data["redis.conf"].requirepass`.
-    pub(super) fn of_change(subject: &str, at: &'a str) -> Self {
-        let scope = if subject.ends_with(".env") {
+    pub(super) fn of_change(subject: &SubjectKind, at: &'a str) -> Self {
+        let scope = if subject.is_file_ending_with(".env") {
             MaskScope::Variables
         } else {
             MaskScope::Field
         };
-        let kind = subject.split_once(' ').unwrap_or_default().0;
+        let kind = subject.object_kind();
         let mut position = Self {
             scope,
             name: "",

@@ -3,6 +3,7 @@
 //! A changed field comes without its siblings, so `extraObjects[0].data.pin` does not show the kind of its object.
 //! Such a place counts as secret.
 
+use super::SubjectKind;
 use super::mask_scope::{MaskScope, PathStep, ValuePosition, split_path};
 use crate::blueprint::credential;
 
@@ -44,13 +45,13 @@ pub(super) struct HandwrittenPosition<'a> {
 }
 
 impl<'a> HandwrittenPosition<'a> {
-    pub(super) fn of_change(subject: &str, at: &'a str) -> Self {
+    pub(super) fn of_change(subject: &SubjectKind, at: &'a str) -> Self {
         let root = Self {
-            field: ValuePosition::of_change("", ""),
+            field: ValuePosition::of_change(&SubjectKind::Other, ""),
             secrecy: Secrecy::Open,
             is_anonymous: false,
         };
-        let kind = subject.split_once(' ').unwrap_or_default().0;
+        let kind = subject.object_kind();
         split_path(at).into_iter().fold(root.with_kind(kind), Self::enter_step)
     }
 
@@ -61,7 +62,7 @@ impl<'a> HandwrittenPosition<'a> {
             _ if step.parse::<usize>().is_ok() => PathStep::Index,
             _ => PathStep::Key(step),
         });
-        steps.fold(Self::of_change("", ""), Self::enter_step)
+        steps.fold(Self::of_change(&SubjectKind::Other, ""), Self::enter_step)
     }
 
     fn enter_step(self, step: PathStep<'a>) -> Self {

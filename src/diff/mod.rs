@@ -2,6 +2,7 @@
 //!
 //! Does no I/O: [`crate::state`] reads the sources, and [`crate::report`] prints the result.
 
+mod advice;
 mod change;
 mod closing_notes;
 mod content;
@@ -46,7 +47,9 @@ use crate::render::{Artifact, ArtifactKind, ArtifactSet, Family, Selection};
 use crate::state::terraform::TerraformSource;
 use crate::state::{Deployed, HAGEN, Loaded, State, Written};
 
-pub use change::{Change, ChangeKind, Difference, Hunk, Risk, RiskRating};
+use advice::{RatingAdvice, Remedy};
+use change::RatingBasis;
+pub use change::{Change, ChangeKind, Difference, Hunk, ManifestLine, Risk, RiskRating, SubjectKind};
 #[cfg(feature = "live")]
 pub(crate) use kubernetes::rendered_values;
 pub(crate) use kubernetes::{CLIENT_SIDE, GITOPS};
@@ -73,6 +76,8 @@ pub struct Comparison {
     pub differences: Vec<Difference>,
     /// Messages about what the sources could not show.
     pub unknown: Vec<String>,
+    /// The number of those messages that are about a part which the user expects to be compared.
+    pub gaps: usize,
     /// The number of unchanged objects and files.
     pub same: usize,
     /// The sources that were read and could not be compared, in sentences.
@@ -109,8 +114,13 @@ impl Comparison {
         self.same == 0 && !self.differences.is_empty() && self.differences.iter().all(|d| d.what == ChangeKind::Missing)
     }
 
+    /// The comparison of a running server, or of its settings.
+    fn of_server(artifact: &Artifact, subject: String, changes: Vec<Change>) -> Self {
+        Self::of_subject(artifact, subject, SubjectKind::Other, changes)
+    }
+
     /// The comparison of one running thing that a rendered file configures.
-    fn of_subject(artifact: &Artifact, subject: String, changes: Vec<Change>) -> Self {
+    fn of_subject(artifact: &Artifact, subject: String, kind: SubjectKind, changes: Vec<Change>) -> Self {
         if changes.is_empty() {
             return Self {
                 same: 1,
@@ -119,13 +129,8 @@ impl Comparison {
         }
         let difference = Difference {
             region: artifact.region.clone(),
-            artifact: artifact.path.clone(),
-            subject,
-            what: ChangeKind::Changed,
-            changes,
             origin: origin_field(artifact),
-            moved_from: None,
-            hunks: Vec::new(),
+            ..Difference::new(&artifact.path, subject, kind, ChangeKind::Changed, changes)
         };
         Self {
             differences: vec![difference],
@@ -143,6 +148,7 @@ impl Comparison {
     fn add(&mut self, other: Self) {
         self.differences.extend(other.differences);
         self.unknown.extend(other.unknown);
+        self.gaps += other.gaps;
         self.same += other.same;
         self.refused.extend(other.refused);
         self.over_budget.extend(other.over_budget);

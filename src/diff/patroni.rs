@@ -6,7 +6,7 @@ use super::content::parameters::is_read_at_start;
 use super::content::patroni::{rate_dynamic_setting, without_nulls};
 use super::content::settings::compare_settings;
 use super::finishing::OVERWRITE_SETTINGS;
-use super::{Change, ChangeKind, Comparison, Risk, RiskRating};
+use super::{Change, ChangeKind, Comparison, RatingAdvice, Risk, RiskRating};
 use crate::document::{Source, plain, yaml};
 use crate::kubernetes::tree::{ObjectTree, str_or_empty};
 use crate::render::patroni::settings::RECORD_KEY;
@@ -31,30 +31,35 @@ impl RenderedPatroniConfig {
         format!("{}/{}", self.region.as_deref().unwrap_or_default(), self.scope)
     }
 
-    fn apply_advice(&self, change: &Change) -> String {
+    fn apply_advice(&self, change: &Change) -> RatingAdvice {
         let deploy = match self.host_directory {
             Some(_) => "run the playbook",
             None => "apply the rendered output",
         };
         let parameter = change.at.strip_prefix("postgresql.parameters.");
         if parameter.is_some_and(is_read_at_start) {
-            format!("{deploy}, then {}", self.restart_advice())
+            self.restart_advice().after(&format!("{deploy}, then"))
         } else {
-            deploy.to_owned()
+            deploy.into()
         }
     }
 
-    fn overwrite_advice(&self) -> String {
-        match &self.host_directory {
-            Some(directory) => format!("run `sudo {directory}/settings.sh --overwrite` on a member"),
-            None => format!("run `{}/roll.sh {OVERWRITE_SETTINGS}`", self.directory),
+    fn overwrite_advice(&self) -> RatingAdvice {
+        if let Some(directory) = &self.host_directory {
+            return format!("run `sudo {directory}/settings.sh --overwrite` on a member").into();
         }
+        let script = format!("{}/roll.sh", self.directory);
+        let text = format!("run `{script} {OVERWRITE_SETTINGS}`");
+        RatingAdvice::script_with(&script, format!(" {OVERWRITE_SETTINGS}"), text)
     }
 
-    fn restart_advice(&self) -> String {
+    fn restart_advice(&self) -> RatingAdvice {
         match &self.host_directory {
-            Some(directory) => format!("run `sudo {directory}/restart.sh` on a member"),
-            None => format!("run {}/roll.sh", self.directory),
+            Some(directory) => {
+                let command = format!("sudo {directory}/restart.sh");
+                RatingAdvice::script(&command, format!("run `{command}` on a member"))
+            }
+            None => RatingAdvice::run(&format!("{}/roll.sh", self.directory)),
         }
     }
 }
@@ -106,7 +111,7 @@ pub(crate) fn compare_config(set: &ArtifactSet, live: &Dynamic) -> Result<Compar
         add_advice(change, rendered, unapplied.as_deref());
     }
     let subject = format!("Dynamic configuration of {}", rendered.scope);
-    Ok(Comparison::of_subject(&set[&rendered.artifact], subject, changes))
+    Ok(Comparison::of_server(&set[&rendered.artifact], subject, changes))
 }
 
 fn decode_record(record: &Value) -> Option<Value> {
@@ -130,7 +135,7 @@ fn setting_changes(deployed: Value, rendered: &Value) -> Vec<Change> {
 }
 
 /// Reads a member's `/patroni`, or its entry in `/cluster`.
-pub(super) fn pending_restart(status: &Value, how: &str) -> Option<Change> {
+pub(super) fn pending_restart(status: &Value, how: RatingAdvice) -> Option<Change> {
     if status["pending_restart"] != true {
         return None;
     }
@@ -158,7 +163,7 @@ pub(super) fn pending_restart(status: &Value, how: &str) -> Option<Change> {
         "pending_restart",
         true,
         false,
-        RiskRating::new(risk, why).by(how.to_owned()),
+        RiskRating::new(risk, why).by(how),
     ))
 }
 
@@ -173,8 +178,8 @@ pub(super) fn compare_rest_members(set: &ArtifactSet, answers: &DatastoreAnswers
             Some(Ok(members)) => {
                 for member in members {
                     let subject = format!("Patroni member {}", str_or_empty(&member["name"]));
-                    let changes = Vec::from_iter(pending_restart(member, &rendered.restart_advice()));
-                    all.add(Comparison::of_subject(&set[&rendered.artifact], subject, changes));
+                    let changes = Vec::from_iter(pending_restart(member, rendered.restart_advice()));
+                    all.add(Comparison::of_server(&set[&rendered.artifact], subject, changes));
                 }
             }
             Some(Err(why)) => all.add_gap(&format!("the pending restarts of {}", rendered.name()), why),
@@ -321,20 +326,16 @@ fn add_advice(change: &mut Change, rendered: &RenderedPatroniConfig, unapplied: 
     let advice = if is_edit {
         rendered.apply_advice(change)
     } else if unapplied.is_some() {
-        format!("an apply keeps the running value; set it in the blueprint, or {overwrite}")
+        overwrite.after("an apply keeps the running value; set it in the blueprint, or")
     } else {
-        format!("deploy the rendered output; if the difference remains, {overwrite}")
+        overwrite.after("deploy the rendered output; if the difference remains,")
     };
     // The instructions of an unrated change are fixed, so the command goes into its reason.
     if !change.graded.is_rated() {
-        change.graded.why = format!("{}; {advice}", change.graded.why).into();
+        change.graded.why = format!("{}; {}", change.graded.why, advice.text).into();
         return;
     }
-    let how = match &change.graded.how {
-        Some(precaution) => format!("{precaution}; {advice}"),
-        None => advice,
-    };
-    change.graded.set_how(how);
+    change.graded.add_how(advice);
 }
 
 /// settings.sh leaves these keys to maintenance, failovers and restores, even with `--overwrite`.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Map, Value};
 
 use super::external_labels::{RestoredGroups, restore_groups};
-use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
+use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating, SubjectKind};
 use crate::blueprint::Blueprint;
 use crate::document::{Path, Source, plain, yaml};
 use crate::knowledge::quantities::prometheus_duration;
@@ -170,15 +170,10 @@ fn compare_region(
     }
     let live = index_groups(&groups);
     for (name, group) in &rendered {
-        let difference = |subject: String, kind: ChangeKind, changes: Vec<Change>| Difference {
+        let difference = |subject: String, kind: SubjectKind, what: ChangeKind, changes: Vec<Change>| Difference {
             region: region.clone(),
-            artifact: group.artifact.clone(),
-            subject,
-            what: kind,
-            changes,
             origin: group.origin.clone(),
-            moved_from: None,
-            hunks: Vec::new(),
+            ..Difference::new(&group.artifact, subject, kind, what, changes)
         };
         let (found, interval) = live.get(name.as_str()).cloned().unwrap_or_default();
         if let Some(wanted) = group.interval
@@ -186,8 +181,12 @@ fn compare_region(
             && wanted != has
         {
             let change = field_change("interval", Some(has.into()), Some(wanted.into()));
-            all.differences
-                .push(difference(format!("Group {name}"), ChangeKind::Changed, vec![change]));
+            all.differences.push(difference(
+                format!("Group {name}"),
+                SubjectKind::Other,
+                ChangeKind::Changed,
+                vec![change],
+            ));
         }
         for wanted in &group.rules {
             let subject = format!("Rule {name}/{}", wanted.name);
@@ -215,8 +214,12 @@ fn compare_region(
                     owner: None,
                     graded: rating,
                 };
-                all.differences
-                    .push(difference(subject, ChangeKind::Missing, vec![change]));
+                all.differences.push(difference(
+                    subject,
+                    SubjectKind::Rule(wanted.name.clone()),
+                    ChangeKind::Missing,
+                    vec![change],
+                ));
                 continue;
             };
             let mut changes = Vec::new();
@@ -231,7 +234,12 @@ fn compare_region(
             if changes.is_empty() {
                 all.same += 1;
             } else {
-                all.differences.push(difference(subject, ChangeKind::Changed, changes));
+                all.differences.push(difference(
+                    subject,
+                    SubjectKind::Rule(wanted.name.clone()),
+                    ChangeKind::Changed,
+                    changes,
+                ));
             }
         }
     }
@@ -260,13 +268,13 @@ fn compare_region(
                 };
                 all.differences.push(Difference {
                     region: region.clone(),
-                    artifact: sources.first().map_or_else(String::new, |loaded| loaded.source.clone()),
-                    subject: format!("Rule {name}/{}", rule.name),
-                    what: ChangeKind::Left,
-                    changes: vec![change],
-                    origin: None,
-                    moved_from: None,
-                    hunks: Vec::new(),
+                    ..Difference::new(
+                        &sources.first().map_or_else(String::new, |loaded| loaded.source.clone()),
+                        format!("Rule {name}/{}", rule.name),
+                        SubjectKind::Rule(rule.name.clone()),
+                        ChangeKind::Left,
+                        vec![change],
+                    )
                 });
             }
         }

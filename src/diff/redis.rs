@@ -89,7 +89,7 @@ pub(crate) fn compare_node(set: &ArtifactSet, live: &Node) -> Result<Comparison,
         port.or_else(|| rendered.settings.get("tls-port"))
             .map_or("", String::as_str)
     );
-    Ok(Comparison::of_subject(&set[&rendered.artifact], subject, changes))
+    Ok(Comparison::of_server(&set[&rendered.artifact], subject, changes))
 }
 
 fn is_compared(name: &str) -> bool {

@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use super::{ChangeKind, Difference, Risk, RiskRating};
+use super::{ChangeKind, Difference, RatingAdvice, Risk, RiskRating};
 use crate::blueprint::{Blueprint, Redis, names};
 
 pub(super) fn rate_departures(blueprint: &Blueprint, differences: &mut [Difference]) {
@@ -29,9 +29,8 @@ fn departure_rating(blueprint: &Blueprint, redis: &Redis, difference: &Differenc
 
     if redis.on_kubernetes() {
         let object = difference.changes.first()?.before.as_ref()?;
-        let advice = format!(
-            "do not delete it, and do not use `kubectl apply --prune`; after the apply, run {directory}roll.sh"
-        );
+        let advice = RatingAdvice::run(&format!("{directory}roll.sh"))
+            .after("do not delete it, and do not use `kubectl apply --prune`; after the apply,");
         return Some(object_rating(blueprint, redis, object)?.by(advice));
     }
 
@@ -40,7 +39,8 @@ fn departure_rating(blueprint: &Blueprint, redis: &Redis, difference: &Differenc
         .redis_nodes(redis, region)
         .iter()
         .any(|node| node.name == host);
-    let advice = format!("keep it running until {directory}reshard.sh tells you to stop it");
+    let script = format!("{directory}reshard.sh");
+    let advice = RatingAdvice::script(&script, format!("keep it running until {script} tells you to stop it"));
     (!is_node).then(|| departing_node().by(advice))
 }
 

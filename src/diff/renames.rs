@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{ChangeKind, Difference};
+use super::{ChangeKind, Difference, SubjectKind};
 
 /// The percentage of the new item's fields that the removed item must share.
 const MIN_SIMILARITY: usize = 60;
@@ -83,28 +83,36 @@ pub(crate) fn merge_renames(differences: Vec<Difference>) -> Vec<Difference> {
 
 /// Only whole objects, rules and files can be renamed. A DNS record with a new name is a new record.
 fn can_move(difference: &Difference, what: &ChangeKind) -> bool {
-    difference.what == *what && difference.changes.len() == 1 && !difference.subject.starts_with("Record ")
+    difference.what == *what && difference.changes.len() == 1 && difference.kind != SubjectKind::Record
 }
 
 fn is_same_kind(first: &Difference, other: &Difference) -> bool {
-    let kind = |difference: &Difference| {
-        let subject = &difference.subject;
-        // A file's kind is its extension.
-        match subject.split_once(' ') {
-            Some((kind, _)) => kind.to_owned(),
-            None => subject.rsplit_once('.').map_or("", |(_, end)| end).to_owned(),
+    let is_same = match (&first.kind, &other.kind) {
+        (SubjectKind::Object(one), SubjectKind::Object(two)) => one.kind == two.kind,
+        // A file keeps its extension. A resource keeps its own name, and moves into another module.
+        (SubjectKind::File(one), SubjectKind::File(two)) | (SubjectKind::Resource(one), SubjectKind::Resource(two)) => {
+            after_last_dot(one) == after_last_dot(two)
         }
+        (SubjectKind::Rule(_), SubjectKind::Rule(_))
+        | (SubjectKind::HealthCheck, SubjectKind::HealthCheck)
+        | (SubjectKind::Registry, SubjectKind::Registry) => true,
+        _ => false,
     };
-    first.region == other.region && kind(first) == kind(other)
+    is_same && first.region == other.region
 }
 
-/// `shop/api` of `Deployment shop/api`: `api`.
+fn after_last_dot(name: &str) -> Option<&str> {
+    name.rsplit_once('.').map(|(_, end)| end)
+}
+
+/// The name without a kind, a namespace, a group or a directory.
 fn subject_name(difference: &Difference) -> &str {
-    let subject = difference
-        .subject
-        .split_once(' ')
-        .map_or(&*difference.subject, |(_, name)| name);
-    subject.rsplit('/').next().unwrap_or(subject)
+    match &difference.kind {
+        SubjectKind::Object(id) => &id.name,
+        SubjectKind::Rule(name) => name,
+        SubjectKind::File(path) => path.rsplit('/').next().unwrap_or(path),
+        _ => &difference.subject,
+    }
 }
 
 /// Flattens a value into `path=value` entries, masking the object's name.
@@ -158,16 +166,7 @@ mod tests {
             owner: None,
             graded: rating,
         };
-        Difference {
-            region: Some("home".to_owned()),
-            artifact: String::new(),
-            subject: subject.to_owned(),
-            what,
-            changes: vec![change],
-            origin: None,
-            moved_from: None,
-            hunks: Vec::new(),
-        }
+        Difference::for_test(subject, what, change)
     }
 
     #[test]

@@ -13,7 +13,7 @@ use self::ownership::{AddressRecord, OwnershipEvidence, RecordFate};
 use self::registry::LiveRegistry;
 pub(super) use self::registry::ZoneFile;
 use super::content::dns;
-use super::{Change, ChangeKind, Comparison, Difference, RiskRating};
+use super::{Change, ChangeKind, Comparison, Difference, RiskRating, SubjectKind};
 use crate::document::Path;
 use crate::render::{ArtifactKind, ArtifactSet};
 
@@ -110,7 +110,7 @@ fn check_change_budget(there: usize, differences: &[Difference], budget: usize) 
     let of_record = |what: &ChangeKind| {
         differences
             .iter()
-            .filter(|d| d.subject.starts_with("Record ") && d.what == *what)
+            .filter(|d| d.kind == SubjectKind::Record && d.what == *what)
             .count()
     };
     let changed = of_record(&ChangeKind::Changed);
@@ -199,14 +199,14 @@ fn compare_checks(
 ) {
     for (reference, wanted) in rendered {
         let difference = |what, changes| Difference {
-            region: None,
-            artifact: wanted.artifact.clone(),
-            subject: check_subject(&wanted.value),
-            what,
-            changes,
             origin: wanted.origin.clone(),
-            moved_from: None,
-            hunks: Vec::new(),
+            ..Difference::new(
+                &wanted.artifact,
+                check_subject(&wanted.value),
+                SubjectKind::HealthCheck,
+                what,
+                changes,
+            )
         };
         let Some(found) = by_reference.get(reference.as_str()) else {
             let rating = dns::new_check();
@@ -253,14 +253,14 @@ fn compare_records(
     let names: BTreeSet<(&str, &str)> = by_key.keys().map(|(name, kind, _)| (&**name, &**kind)).collect();
     for (known, wanted) in rendered {
         let difference = |what, changes| Difference {
-            region: None,
-            artifact: wanted.artifact.clone(),
-            subject: record_subject(known),
-            what,
-            changes,
             origin: wanted.origin.clone(),
-            moved_from: None,
-            hunks: Vec::new(),
+            ..Difference::new(
+                &wanted.artifact,
+                record_subject(known),
+                SubjectKind::Record,
+                what,
+                changes,
+            )
         };
         let Some((found, fate)) = by_key.get(known) else {
             let rating = dns::new_record(is_answered(&names, known, inventory.evidence.file));

@@ -130,7 +130,7 @@ pub(super) fn compare_hosts(set: &ArtifactSet, answers: &DatastoreAnswers) -> Co
         let declared = Declared::in_directory(set, &format!("{region}/redis/{}", sentinel.datastore));
         match (answer, declared) {
             (Ok(live), Some(declared)) => {
-                all.add(Comparison::of_subject(
+                all.add(Comparison::of_server(
                     artifact,
                     subject,
                     sentinel.changes(live, &declared),

@@ -52,13 +52,7 @@ pub(super) fn add_order(blueprint: &Blueprint, difference: &mut Difference) {
         .zip(moves)
         .filter(|(_, moves)| !moves.is_empty())
     {
-        let how = change
-            .graded
-            .how
-            .as_ref()
-            .map(|how| format!("{how}; "))
-            .unwrap_or_default();
-        change.graded.set_how(format!("{how}{order}"));
+        change.graded.add_how(order.clone());
     }
 }
 

@@ -3,9 +3,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use super::{Comparison, Difference, Risk, RiskRating};
+use super::{Comparison, Difference, RatingAdvice, RatingBasis, Risk, RiskRating};
 
-// `RiskRating` is released with public fields only, so it cannot gain a flag. Only this module knows these markers.
 const UNRATED: &str = "review it; if it is safe, name the field, object or file in `--accept-unrated`";
 const ACCEPTED: &str = "`--accept-unrated` accepts it";
 const ROUTINE: &str = "review it; it is none of the changes that hagen knows to endanger data";
@@ -16,33 +15,53 @@ const WHOLE_LISTS: [&str; 2] = ["spec.plugins", "spec.managed.roles"];
 impl RiskRating {
     /// The rating of a change whose effect hagen does not know. `why` says what is unknown.
     pub(crate) fn unrated(why: impl Into<Cow<'static, str>>) -> Self {
-        Self::new(Risk::DataLoss, why).by(UNRATED)
+        Self {
+            basis: RatingBasis::Unrated,
+            ..Self::new(Risk::DataLoss, why).by(UNRATED)
+        }
     }
 
     /// The rating of an unknown change to a hand-written object. Most of them are routine, so they count as a reload.
     pub(crate) fn routine(why: impl Into<Cow<'static, str>>) -> Self {
-        Self::new(Risk::Reload, why).by(ROUTINE)
-    }
-
-    /// Keeps the instructions of an unrated change, because others would make it look rated.
-    pub(crate) fn set_how(&mut self, how: impl Into<Cow<'static, str>>) {
-        if self.is_rated() {
-            self.how = Some(how.into());
+        Self {
+            basis: RatingBasis::Routine,
+            ..Self::new(Risk::Reload, why).by(ROUTINE)
         }
     }
 
+    /// Replaces the instructions. An unrated change keeps its own, because others would make it look rated.
+    pub(crate) fn set_how(&mut self, how: impl Into<RatingAdvice>) {
+        if self.is_rated() {
+            let RatingAdvice { text, remedy } = how.into();
+            self.how = Some(text);
+            self.remedy = remedy;
+        }
+    }
+
+    /// Adds instructions after those that it has. If both name a step, the first one counts.
+    pub(super) fn add_how(&mut self, how: impl Into<RatingAdvice>) {
+        let mut advice = how.into();
+        if let Some(first) = &self.how {
+            advice.text = format!("{first}; {}", advice.text).into();
+            advice.remedy = self.remedy.clone().or(advice.remedy);
+        }
+        self.set_how(advice);
+    }
+
     /// Sets the instructions if there are none.
-    pub(crate) fn default_how(&mut self, how: impl Into<Cow<'static, str>>) {
-        self.how.get_or_insert(how.into());
+    pub(crate) fn default_how(&mut self, how: impl Into<RatingAdvice>) {
+        if self.how.is_none() {
+            self.set_how(how);
+        }
     }
 
     /// Whether a rule gave this rating.
     pub(crate) fn is_rated(&self) -> bool {
-        !matches!(self.how.as_deref(), Some(UNRATED | ACCEPTED | ROUTINE))
+        matches!(self.basis, RatingBasis::Rated | RatingBasis::Refused)
     }
 
     pub(crate) fn is_accepted(&self) -> bool {
-        self.how.as_deref() == Some(ACCEPTED)
+        self.basis == RatingBasis::Accepted
     }
 }
 
@@ -55,6 +74,11 @@ impl Difference {
     /// Whether it has unrated changes, and the user accepted all of them.
     pub(crate) fn is_accepted(&self) -> bool {
         !self.is_rated() && self.ratings().all(|rating| rating.is_rated() || rating.is_accepted())
+    }
+
+    /// Whether `render` refuses to write it.
+    pub(crate) fn is_refused(&self) -> bool {
+        self.ratings().any(|rating| rating.basis == RatingBasis::Refused)
     }
 
     /// The highest risk that a rule found.
@@ -105,6 +129,7 @@ impl Comparison {
                 {
                     if names.contains(name) {
                         unused.remove(name);
+                        change.graded.basis = RatingBasis::Accepted;
                         change.graded.how = Some(ACCEPTED.into());
                     }
                 }

@@ -1,6 +1,7 @@
 //! All commands agree on what a credential is. `credentials.tsv` has the class, name and value of each variable.
 
-use hagen::diff::{Change, ChangeKind, Difference, Masks, Risk, RiskRating};
+use hagen::diff::{Change, ChangeKind, Difference, Masks, Risk, RiskRating, SubjectKind};
+use hagen::state::ObjectId;
 use serde_json::{Value, json};
 
 use crate::support::{RunResult, Shell};
@@ -133,16 +134,13 @@ fn leftovers_and_settings_are_masked_wherever_a_change_repeats_them() {
             owner: None,
             graded,
         };
-        let mut difference = Difference {
-            region: None,
-            artifact: String::new(),
-            subject: subject.into(),
-            what: ChangeKind::Left,
-            changes: vec![change],
-            origin: None,
-            moved_from: None,
-            hunks: Vec::new(),
+        let kind = match subject.split_once(' ') {
+            Some((kind, _)) => {
+                SubjectKind::Object(ObjectId::of(&json!({"kind": kind, "metadata": {"name": "b"}})).unwrap())
+            }
+            None => SubjectKind::File(subject.to_owned()),
         };
+        let mut difference = Difference::new("", subject.to_owned(), kind, ChangeKind::Left, vec![change]);
         Masks::default().hide(&mut difference);
         assert!(!format!("{difference:?}").contains("c4nary"), "{difference:?}");
     }

@@ -5,7 +5,8 @@ use serde_json::Value;
 use super::parameters::{is_off, is_read_at_start, rate_parameter};
 use super::settings::{SettingEdit, changed_login, is_listed, items_beyond, list_items, moved_address};
 use super::syntax::parse_yaml;
-use crate::diff::{Risk, RiskRating};
+use crate::diff::finishing::PATRONI_ROLL;
+use crate::diff::{RatingAdvice, Risk, RiskRating};
 
 const TIMING: &str = "ttl loop_wait retry_timeout primary_start_timeout primary_stop_timeout master_start_timeout \
                       master_stop_timeout maximum_lag_on_syncnode max_timelines_history member_slots_ttl";
@@ -39,11 +40,13 @@ pub(crate) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
                 ["standby_cluster", ..] => {
                     "the apply never changes `standby_cluster` in a running cluster: change roles with `hagen \
                      recover`, and an address with `patronictl edit-config`"
+                        .into()
                 }
                 ["postgresql", "parameters", name] if is_read_at_start(name) => {
-                    "after the apply or the playbook, restart the members with `REGION/patroni/CLUSTER/roll.sh`"
+                    let text = format!("after the apply or the playbook, restart the members with `{PATRONI_ROLL}`");
+                    RatingAdvice::script(PATRONI_ROLL, text)
                 }
-                _ => "the apply or the playbook brings this setting to the running cluster",
+                _ => "the apply or the playbook brings this setting to the running cluster".into(),
             })
         }
         [

@@ -7,7 +7,7 @@ use super::syntax::{code_lines, group_by_name, insert_setting, parse_json};
 use crate::blueprint::credential::SettingOwner;
 use crate::blueprint::names;
 use crate::diff::redis_departures::departing_node;
-use crate::diff::{Risk, RiskRating};
+use crate::diff::{RatingAdvice, Risk, RiskRating};
 use crate::knowledge::quantities::redis_size;
 
 /// Harmless settings that Redis 7.0 rejects in `CONFIG SET` as immutable.
@@ -224,23 +224,25 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 }
 
 /// The one command that takes a running Redis from the old roles.json to the new one.
-fn resharding_advice(edit: &SettingEdit<'_>) -> String {
+fn resharding_advice(edit: &SettingEdit<'_>) -> RatingAdvice {
     let cluster = plain_text(&edit.new["cluster"]);
     let directory = format!("{}/redis/{cluster}", plain_text(&edit.new["region"]));
     let declared = layout_addresses(edit.new);
     let pod_domain = format!("-0.{}.", names::redis_nodes(&cluster));
     if declared.iter().any(|address| address.contains(&pod_domain)) {
-        return format!("after the apply, run {directory}/roll.sh");
+        return RatingAdvice::run(&format!("{directory}/roll.sh")).after("after the apply,");
     }
 
-    let mut words = vec![format!("{directory}/reshard.sh")];
+    let script = format!("{directory}/reshard.sh");
+    let mut options = String::new();
     // Under Sentinel the script drains nothing, so it needs no confirmation.
     if edit.new.get("sentinels").is_none() {
         let deployed = layout_addresses(edit.old);
         let departing = deployed.iter().filter(|address| !declared.contains(address));
-        words.extend(departing.map(|address| format!("--remove {address}")));
+        options.extend(departing.map(|address| format!(" --remove {address}")));
     }
-    format!("install the files, then run `{}`", words.join(" "))
+    let text = format!("install the files, then run `{script}{options}`");
+    RatingAdvice::script_with(&script, options, text)
 }
 
 fn layout_addresses(layout: &Value) -> Vec<String> {

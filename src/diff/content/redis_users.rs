@@ -4,8 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::settings::text_change;
-use crate::diff::finishing::LOAD_REDIS_USERS;
-use crate::diff::{Change, Risk, RiskRating};
+use crate::diff::{Change, RatingAdvice, Remedy, Risk, RiskRating};
 
 /// The variable of these scripts that has the ACL rules of the users `app` and `default`.
 const RULES_VARIABLE: &str = "app_rules";
@@ -44,7 +43,8 @@ pub(super) fn compare_rules(before: &str, after: &str) -> Option<Change> {
             "a service that still uses a removed command gets the error NOPERM",
         )
     };
-    Some(text_change(RULES_VARIABLE, old, new, rating.by(LOAD_REDIS_USERS)))
+    let advice = RatingAdvice::new(Remedy::LoadRedisUsers, "update the users file of Redis, and load it");
+    Some(text_change(RULES_VARIABLE, old, new, rating.by(advice)))
 }
 
 /// `+config` includes `+config|get`.

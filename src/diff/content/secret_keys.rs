@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::diff::finishing::CREATE_SECRET_KEYS;
-use crate::diff::{Change, Risk, RiskRating};
+use crate::diff::{Change, RatingAdvice, Remedy, Risk, RiskRating};
 
 pub(super) const TEMPLATE: &str = "secrets/secrets";
 
@@ -44,5 +44,6 @@ pub(super) fn compare_keys(before: &str, after: &str) -> Change {
 }
 
 pub(super) fn rate_new_keys() -> RiskRating {
-    RiskRating::new(Risk::None, "a pod does not start while a key that it reads is missing").by(CREATE_SECRET_KEYS)
+    RiskRating::new(Risk::None, "a pod does not start while a key that it reads is missing")
+        .by(RatingAdvice::new(Remedy::CreateSecretKeys, CREATE_SECRET_KEYS))
 }

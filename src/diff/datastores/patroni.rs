@@ -10,7 +10,7 @@ use super::rendered::{DatastoreManifest, pod_names};
 use crate::diff::content::parameters::is_read_at_start;
 use crate::diff::kubernetes::parse_objects;
 use crate::diff::patroni::{compare_config, pending_restart, values_equal};
-use crate::diff::{Change, Comparison, Risk, RiskRating};
+use crate::diff::{Change, Comparison, RatingAdvice, Risk, RiskRating};
 use crate::kubernetes::tree::{ObjectTree, str_or_empty};
 use crate::render::ArtifactSet;
 use crate::state::datastores::PodCommand;
@@ -92,15 +92,15 @@ pub(super) fn compare_members(
         let Some(((_, newest), file)) = newest.zip(rendered_file(manifest, stateful_set)) else {
             continue;
         };
-        let how = format!("run {}", manifest.roll_script());
+        let how = RatingAdvice::run(&manifest.roll_script());
         for (pod, member) in &members {
-            let mut changes = Vec::from_iter(pending_restart(&member.status, &how));
+            let mut changes = Vec::from_iter(pending_restart(&member.status, how.clone()));
             if let Some(why) = reload_reason(member, &newest.config, &file) {
-                let rating = RiskRating::new(Risk::Reload, why).by(format!("after the apply, {how}"));
+                let rating = RiskRating::new(Risk::Reload, why).by(how.clone().after("after the apply,"));
                 changes.push(Change::between("pending_reload", true, false, rating));
             }
             changes.extend(overridden_parameters(member, &file));
-            all.add(Comparison::of_subject(
+            all.add(Comparison::of_server(
                 manifest.artifact,
                 format!("Patroni member {pod}"),
                 changes,

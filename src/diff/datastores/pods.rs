@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::evidence::PodEvidence;
 use super::rendered::{DatastoreManifest, PodProgram, object_name, pod_names};
-use crate::diff::{Change, Comparison, Risk, RiskRating};
+use crate::diff::{Change, Comparison, RatingAdvice, Risk, RiskRating};
 use crate::knowledge::quantities::kubernetes_quantity;
 use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 use crate::state::datastores::POD_OF_DEPLOYMENT;
@@ -25,7 +25,7 @@ pub(super) fn compare_pods(manifest: &DatastoreManifest<'_>, evidence: &PodEvide
             if owner["kind"] == "StatefulSet" && owner["name"] == object_name(rendered) && !declared.contains(name) {
                 // The change to `spec.replicas` has the risk of the removal.
                 let rating = RiskRating::new(Risk::None, "the blueprint no longer has this member")
-                    .by(format!("after the apply, run {}", manifest.roll_script()));
+                    .by(RatingAdvice::run(&manifest.roll_script()).after("after the apply,"));
                 let change = Change::between("state", pod["status"]["phase"].clone(), "removed", rating);
                 all.add(manifest.compared_object("Pod", name, vec![change]));
             }
@@ -49,9 +49,10 @@ fn stopped_pod(manifest: &DatastoreManifest<'_>, evidence: &PodEvidence<'_>, nam
     };
     let events = format!("`{} events --for {object}` shows the cause", evidence.kubectl);
     let how = match manifest.program {
-        PodProgram::Etcd => events,
+        PodProgram::Etcd => events.into(),
         PodProgram::Patroni | PodProgram::Redis(_) => {
-            format!("run {}; if the pod does not start, {events}", manifest.roll_script())
+            let script = manifest.roll_script();
+            RatingAdvice::script(&script, format!("run {script}; if the pod does not start, {events}"))
         }
     };
     Some(Change::between(
@@ -128,7 +129,7 @@ fn small_claim(manifest: &DatastoreManifest<'_>, template: &Value, claim: &Value
     let wanted = str_or_empty(&template["spec"]["resources"]["requests"]["storage"]);
     let wanted_size = kubernetes_quantity(wanted)?;
     let is_small = |size: &Value| kubernetes_quantity(str_or_empty(size)).is_some_and(|size| size < wanted_size);
-    let rating = |why: &'static str| RiskRating::new(Risk::Reload, why).by(format!("run {}", manifest.roll_script()));
+    let rating = |why: &'static str| RiskRating::new(Risk::Reload, why).by(RatingAdvice::run(&manifest.roll_script()));
 
     let requested = &claim["spec"]["resources"]["requests"]["storage"];
     if is_small(requested) {

@@ -11,7 +11,7 @@ use crate::blueprint::raw::Topology;
 use crate::diff::layout::{Declared, compare_views};
 use crate::diff::redis::{compared_names, parse_settings, setting_changes};
 use crate::diff::sentinel::{GLOBAL_SETTINGS, RenderedSentinel};
-use crate::diff::{Change, Comparison, Risk};
+use crate::diff::{Change, Comparison, RatingAdvice, Risk};
 use crate::knowledge::shell::shell_word;
 use crate::render::ArtifactSet;
 use crate::state::Member;
@@ -138,7 +138,7 @@ pub(super) fn compare_nodes(
                 && let Some(live) = evidence.read(&pod, SENTINEL, parse_pairs)
             {
                 let changes = sentinel.changes(&live, &declared);
-                all.add(Comparison::of_subject(
+                all.add(Comparison::of_server(
                     manifest.artifact,
                     format!("Sentinel {pod}"),
                     changes,
@@ -150,7 +150,7 @@ pub(super) fn compare_nodes(
                 continue;
             };
             let changes = advised_changes(manifest, redis, evidence, stateful_set, &pod, &node.settings);
-            all.add(Comparison::of_subject(
+            all.add(Comparison::of_server(
                 manifest.artifact,
                 format!("Redis node {pod}"),
                 changes,
@@ -180,7 +180,7 @@ pub(super) fn compare_server(
         for pod in evidence.expected_pods(workload) {
             if let Some(settings) = evidence.read(&pod, NODE, parse_pairs) {
                 let changes = advised_changes(manifest, redis, evidence, workload, &pod, &settings);
-                all.add(Comparison::of_subject(
+                all.add(Comparison::of_server(
                     manifest.artifact,
                     format!("Redis server {pod}"),
                     changes,
@@ -220,13 +220,13 @@ fn started_with(pod: &Value, stateful_set: &Value) -> bool {
 }
 
 fn advise_roll(change: &mut Change, manifest: &DatastoreManifest<'_>) {
-    let roll = format!("after the apply, run {}", manifest.roll_script());
+    let roll = RatingAdvice::run(&manifest.roll_script()).after("after the apply,");
     // A higher risk comes with a precaution, which must precede the restart.
-    let how = match &change.graded.how {
-        Some(precaution) if change.graded.risk > Risk::RollingRestart => format!("{precaution}; {roll}"),
-        Some(_) | None => roll,
-    };
-    change.graded.set_how(how);
+    if change.graded.risk > Risk::RollingRestart {
+        change.graded.add_how(roll);
+    } else {
+        change.graded.set_how(roll);
+    }
 }
 
 /// Someone has changed the setting at run time. roll.sh would not restart this pod, because the pod is up to date.

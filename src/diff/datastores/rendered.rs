@@ -6,7 +6,8 @@ use crate::blueprint::names::COMPONENT;
 use crate::blueprint::redis_topology::runs_standalone_server;
 use crate::blueprint::{Blueprint, Redis};
 use crate::diff::kubernetes::parse_objects;
-use crate::diff::{Change, Comparison};
+use crate::diff::{Change, Comparison, SubjectKind};
+use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 use crate::path;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet};
@@ -105,7 +106,13 @@ impl<'a> DatastoreManifest<'a> {
 
     /// The comparison of an object that a controller derives from this manifest.
     pub(super) fn compared_object(&self, kind: &str, name: &str, changes: Vec<Change>) -> Comparison {
-        Comparison::of_subject(self.artifact, format!("{kind} {}/{name}", self.namespace), changes)
+        let id = ObjectId {
+            group: String::new(),
+            kind: kind.to_owned(),
+            namespace: self.namespace.to_owned(),
+            name: name.to_owned(),
+        };
+        Comparison::of_subject(self.artifact, id.shown(), SubjectKind::Object(id), changes)
     }
 }
 

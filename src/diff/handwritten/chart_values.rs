@@ -9,12 +9,12 @@ use super::chart_data::{
 use super::configs::ConfigVersions;
 use super::fields::LocatedChange;
 use super::settings::{describe_lost_instances, describe_weaker_backup};
-use super::sides::{ManifestLine, UnrenderedChart};
+use super::sides::UnrenderedChart;
 use super::value_paths::{changed_leaves, child_path, is_same_value, last_name, parent_path, path_prefixes, value_at};
 use super::versions::major_change;
 use crate::diff::irreversible::{OTHER_STORE, points_at_other_store};
 use crate::diff::path::map_keys;
-use crate::diff::{Change, ChangeKind, RiskRating, Step};
+use crate::diff::{Change, ChangeKind, ManifestLine, RiskRating, Step};
 use crate::knowledge::engines::lists_word;
 use crate::knowledge::keys::has_word;
 use crate::knowledge::quantities::kubernetes_quantity;

@@ -4,9 +4,9 @@ use similar::{DiffOp, TextDiff};
 
 use super::alerts::{is_rule_file, lost_alerts_rating};
 use super::configs::ConfigVersions;
-use super::sides::{ConfigFile, ManifestLine};
+use super::sides::ConfigFile;
 use crate::diff::kubernetes::whole_change;
-use crate::diff::{Change, ChangeKind, Difference, Risk, RiskRating};
+use crate::diff::{Change, ChangeKind, Difference, ManifestLine, Risk, RiskRating, SubjectKind};
 
 impl ConfigFile {
     /// `None` if hagen cannot compare the file. `has_alerts` tells whether any file has an alert after the change.
@@ -30,23 +30,20 @@ impl ConfigFile {
     }
 
     /// `None` if only comments or notation change.
-    pub(super) fn to_difference(&self) -> Option<(Difference, ManifestLine)> {
+    pub(super) fn to_difference(&self) -> Option<Difference> {
         let worst = self.changes.iter().rev().max_by_key(|change| change.graded.risk)?;
         let line = ManifestLine {
             file: self.name.clone(),
             line: self.find_line(worst.at.rsplit('.').next().unwrap_or_default()),
         };
-        let difference = Difference {
-            region: None,
-            artifact: self.name.clone(),
-            subject: self.name.clone(),
-            what: self.after.as_ref().map_or(ChangeKind::Left, |_| ChangeKind::Changed),
-            changes: self.changes.clone(),
-            origin: None,
-            moved_from: None,
-            hunks: Vec::new(),
-        };
-        Some((difference, line))
+        let difference = Difference::new(
+            &self.name,
+            self.name.clone(),
+            SubjectKind::File(self.name.clone()),
+            self.after.as_ref().map_or(ChangeKind::Left, |_| ChangeKind::Changed),
+            self.changes.clone(),
+        );
+        Some(Difference { line, ..difference })
     }
 
     /// The first changed line that has the key, or else the first changed line. A removed line has its old number.

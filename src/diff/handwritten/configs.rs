@@ -134,7 +134,7 @@ impl ConfigVersions {
 
     /// Lets unknown settings and restarts pass, as those of objects do.
     fn adapt_rating(&self, change: &Change) -> RiskRating {
-        let RiskRating { risk, why, how } = change.graded.clone();
+        let RiskRating { risk, why, how, .. } = change.graded.clone();
         if !change.graded.is_rated() {
             return RiskRating::routine(why);
         }

@@ -1,7 +1,6 @@
 //! The ratings of changed fields, on their way to a difference.
 
-use super::sides::ManifestLine;
-use crate::diff::{Change, RiskRating, Step};
+use crate::diff::{Change, ManifestLine, RiskRating, Step};
 
 /// A rated change with its line.
 pub(super) struct LocatedChange {

@@ -35,32 +35,23 @@ pub(crate) mod sides;
 pub(crate) mod value_paths;
 mod versions;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::Value;
 
 use super::kubernetes::{rate_creation, whole_change};
 use super::renames::merge_renames;
-use super::{ChangeKind, Comparison, Difference, RiskRating};
+use super::{ChangeKind, Comparison, Difference, RiskRating, SubjectKind};
+use crate::kubernetes::id::ObjectId;
 use environment::IndexedEnvironment;
 use fields::LocatedChange;
 use index::object_name;
-use sides::{ConfigFile, ManifestEnvironment, ManifestLine, ManifestObject, ManifestSides};
-
-/// The result of comparing both sides of a change. Nothing in it is masked yet.
-#[derive(Default)]
-pub(crate) struct ManifestComparison {
-    pub comparison: Comparison,
-    /// For each difference, in the same order, the line of its most dangerous change. A removal has its old line.
-    pub lines: Vec<ManifestLine>,
-}
+use sides::{ConfigFile, ManifestEnvironment, ManifestObject, ManifestSides};
 
 /// The differences of one environment.
 #[derive(Default)]
 struct EnvironmentChanges {
     differences: Vec<Difference>,
-    /// By file and object. `Difference` is released, so it cannot carry its line through the search for renames.
-    lines: BTreeMap<(String, String), ManifestLine>,
     same: usize,
 }
 
@@ -71,20 +62,17 @@ impl EnvironmentChanges {
             self.same += 1;
             return;
         };
-        let artifact = worst.line.file.clone();
+        let line = worst.line.clone();
         let subject = object_name(&object.value);
-        self.lines
-            .insert((artifact.clone(), subject.clone()), worst.line.clone());
-        self.differences.push(Difference {
-            region: None,
-            artifact,
+        let kind = ObjectId::of(&object.value).map_or(SubjectKind::Other, SubjectKind::Object);
+        let difference = Difference::new(
+            &line.file,
             subject,
+            kind,
             what,
-            changes: changes.into_iter().map(|located| located.change).collect(),
-            origin: None,
-            moved_from: None,
-            hunks: Vec::new(),
-        });
+            changes.into_iter().map(|located| located.change).collect(),
+        );
+        self.differences.push(Difference { line, ..difference });
     }
 
     /// Adds an object that exists on one side only.
@@ -129,38 +117,33 @@ fn compare_environment(sides: &ManifestEnvironment) -> EnvironmentChanges {
     found
 }
 
-pub(crate) fn compare_sides(sides: &ManifestSides) -> ManifestComparison {
-    let mut all = ManifestComparison::default();
+pub(crate) fn compare_sides(sides: &ManifestSides) -> Comparison {
+    let mut all = Comparison::default();
     let mut in_entries = BTreeSet::new();
     for environment in &sides.environments {
         let found = compare_environment(environment);
         let mut differences = merge_renames(found.differences);
         differences.sort_by(|first, second| first.sort_key().cmp(&second.sort_key()));
 
-        all.comparison.same += found.same;
+        all.same += found.same;
         for mut difference in differences {
-            let key = (difference.artifact.clone(), difference.subject.clone());
-            let line = found.lines.get(&key).cloned().unwrap_or_default();
-            let identity = (difference.subject.clone(), line.clone(), difference.risk());
+            let identity = (difference.subject.clone(), difference.line.clone(), difference.risk());
             if !environment.may_repeat_entries {
                 in_entries.insert(identity);
             } else if in_entries.contains(&identity) {
                 continue;
             }
 
-            all.lines.push(line);
             if difference.moved_from.is_some() {
                 // The first change is the creation. By itself it would read as harmless.
                 difference.changes[0].graded.why =
                     "a new object is created, and takes nothing over from the old one".into();
             }
             difference.region.clone_from(&environment.name);
-            all.comparison.differences.push(difference);
+            all.differences.push(difference);
         }
     }
-    for (difference, line) in sides.config_files.iter().filter_map(ConfigFile::to_difference) {
-        all.comparison.differences.push(difference);
-        all.lines.push(line);
-    }
+    all.differences
+        .extend(sides.config_files.iter().filter_map(ConfigFile::to_difference));
     all
 }

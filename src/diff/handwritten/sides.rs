@@ -6,16 +6,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::diff::{Change, Step};
+use crate::diff::{Change, ManifestLine, Step};
 use crate::kubernetes::deployers::DeployerType;
 use crate::kubernetes::id::ObjectId;
-
-/// A line of a file, which is named as `hagen check` names it.
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-pub(crate) struct ManifestLine {
-    pub file: String,
-    pub line: usize,
-}
 
 /// Finds the line that wrote a field, or else the line of its nearest parent. An empty path is the whole object.
 pub(crate) type FieldLocator = Rc<dyn Fn(&[Step]) -> ManifestLine>;

@@ -12,15 +12,18 @@ use super::subject::{ComparedObjects, RiskSubject, StorePart, is_from_hagen, pod
 use super::{RenderedDiffObject, addresses, backups, balancers, exposure};
 use crate::blueprint::Blueprint;
 use crate::blueprint::cloudnative::CLUSTER_LABEL;
-use crate::diff::{Change, Risk, RiskRating};
+use crate::diff::{Change, RatingAdvice, Remedy, Risk, RiskRating};
 use crate::kubernetes::tree::{ObjectTree, array_or_empty};
 use crate::state::ObjectId as Id;
 
-const LEFTOVER_ADVICE: &str = "`kubectl apply` does not delete this object; check what it does before you delete it";
+fn leftover_advice() -> RatingAdvice {
+    let text = "`kubectl apply` does not delete this object; check what it does before you delete it";
+    RatingAdvice::new(Remedy::DeleteLeftover, text)
+}
 
 /// Replaces the advice on a leftover object for a GitOps tool that, unlike kubectl, prunes.
 pub(crate) fn pruned_by(manager: &str, change: &mut Change) {
-    if change.graded.how.as_deref() != Some(LEFTOVER_ADVICE) {
+    if change.graded.remedy != Some(Remedy::DeleteLeftover) {
         return;
     }
     let is_kept = change
@@ -346,7 +349,7 @@ impl<'a> RemainingObjects<'a> {
     /// Rates an object of hagen's that is no longer rendered.
     pub(super) fn rate_removal(&self, object: &Value) -> RiskRating {
         if let Some(rating) = balancers::rate_deletion(object, &self.balancers) {
-            return rating.by(LEFTOVER_ADVICE);
+            return rating.by(leftover_advice());
         }
         if let Some(rating) = rate_left_claim(object, self.rendered.values().map(|rendered| &rendered.value)) {
             return rating;
@@ -398,7 +401,7 @@ impl<'a> RemainingObjects<'a> {
             _ if subject.group == "monitoring.coreos.com" => harmless,
             kind => RiskRating::unrated(format!("hagen has no rule for the removal of this {kind}")),
         };
-        rating.default_how(LEFTOVER_ADVICE);
+        rating.default_how(leftover_advice());
         rating
     }
 

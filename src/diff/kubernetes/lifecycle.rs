@@ -9,7 +9,7 @@ use super::compare::{CompareSettings, compare_object};
 use super::owners::{GITOPS, Owners};
 use super::subject::{RiskSubject, StorePart};
 use super::workloads::{restart_rating, roll_script};
-use crate::diff::{Change, ChangeKind, Risk, RiskRating};
+use crate::diff::{Change, ChangeKind, RatingAdvice, Risk, RiskRating};
 use crate::state::HAGEN;
 
 /// An object that the API server refuses to apply.
@@ -17,14 +17,15 @@ pub(super) fn rejected_change(subject: RiskSubject<'_>, why: &str) -> Change {
     let advice = if subject.kind == "Cluster" {
         "fix the reported problem, which may be a field that another field manager keeps; do not delete the Cluster, \
          because that deletes its volumes"
-            .to_owned()
+            .into()
     } else if let Some(script) = roll_script(subject).filter(|_| subject.holds_data()) {
-        format!(
+        let text = format!(
             "expect this for a larger volume, which `{script}` then grows, and fix any other problem; do not delete \
              the StatefulSet, because that stops all its pods"
-        )
+        );
+        RatingAdvice::script(script, text)
     } else {
-        "fix the reported problem; if the field is immutable, delete the object and apply it again".to_owned()
+        "fix the reported problem; if the field is immutable, delete the object and apply it again".into()
     };
     // Nothing running is affected, but the rollout will fail, so no gate may pass it.
     let rating = RiskRating::new(Risk::Recreate, format!("the API server refuses this object: {why}")).by(advice);

@@ -13,7 +13,7 @@ use super::stranded::RescheduledWorkload;
 use super::subject::{ComparedObjects, RiskSubject, has_owner, string_at};
 use super::{DeployedObject, RenderedDiffObject, cloudnative, lifecycle, protection, recovered, redirects};
 use crate::blueprint::Blueprint;
-use crate::diff::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
+use crate::diff::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating, SubjectKind};
 use crate::state::{DryRunResults, HAGEN, ObjectId as Id};
 
 /// The evidence that a cluster adds to the objects that a tree would have.
@@ -268,13 +268,7 @@ impl RegionSides<'_> {
     fn difference(&self, id: &Id, artifact: &str, what: ChangeKind, changes: Vec<Change>) -> Difference {
         Difference {
             region: Some(self.region.to_owned()),
-            artifact: artifact.to_owned(),
-            subject: id.shown(),
-            what,
-            changes,
-            origin: None,
-            moved_from: None,
-            hunks: Vec::new(),
+            ..Difference::new(artifact, id.shown(), SubjectKind::Object(id.clone()), what, changes)
         }
     }
 }

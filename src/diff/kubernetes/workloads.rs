@@ -3,8 +3,8 @@
 use super::backups;
 use super::containers::rate_template_field;
 use super::subject::{ChangedField, RiskSubject, StorePart};
-use crate::diff::finishing::{KUSTOMIZATION, PATRONI_ROLL, REDIS_ROLL};
-use crate::diff::{Risk, RiskRating};
+use crate::diff::finishing::{KUSTOMIZATION, PATRONI_ROLL, REDIS_ROLL, roll_advice};
+use crate::diff::{RatingAdvice, Risk, RiskRating};
 use crate::knowledge::quantities::kubernetes_quantity;
 
 pub(super) fn immutable() -> RiskRating {
@@ -23,7 +23,7 @@ pub(super) fn restart_rating(subject: RiskSubject<'_>) -> RiskRating {
             Risk::BriefOutage,
             "the only server must restart, and its clients fail until it has loaded its data",
         )
-        .by(format!("after the apply, run `{REDIS_ROLL}`")),
+        .by(roll_advice(REDIS_ROLL, "")),
         // The strategy is the user's choice for every release, so it must not stop them all at the gate.
         (false, _) if subject.stops_all_pods => RiskRating::new(
             Risk::RollingRestart,
@@ -37,16 +37,15 @@ pub(super) fn restart_rating(subject: RiskSubject<'_>) -> RiskRating {
             Risk::BriefOutage,
             "the apply restarts no member; they get the change with new pods, and the primary has to move once",
         )
-        .by(format!(
-            "after the apply, run `{PATRONI_ROLL}`, which restarts the replicas before the primary"
+        .by(roll_advice(
+            PATRONI_ROLL,
+            ", which restarts the replicas before the primary",
         )),
         (true, Some(StorePart::Redis)) => RiskRating::new(
             Risk::BriefOutage,
             "the apply restarts no node; they get the change with new pods, and each primary has to move once",
         )
-        .by(format!(
-            "after the apply, run `{REDIS_ROLL}`, which restarts replicas before primaries"
-        )),
+        .by(roll_advice(REDIS_ROLL, ", which restarts replicas before primaries")),
         (true, _) => RiskRating::new(Risk::RollingRestart, "a pod gets the change only when you delete it")
             .by("delete its pods one at a time"),
     }
@@ -127,10 +126,9 @@ pub(super) fn rate_replicas(field: &ChangedField<'_>) -> Option<RiskRating> {
 
 /// Rates the number of Patroni's members. The apply stops the last pods at once, whatever their roles are.
 fn rate_member_count(old: u64, new: u64) -> RiskRating {
-    let finish = format!("after the apply, run `{PATRONI_ROLL}`");
     if new > old {
         return RiskRating::new(Risk::Reload, "the new members copy the database")
-            .by(format!("{finish}, which waits until they stream"));
+            .by(roll_advice(PATRONI_ROLL, ", which waits until they stream"));
     }
 
     let rating = if new == 1 {
@@ -147,8 +145,9 @@ fn rate_member_count(old: u64, new: u64) -> RiskRating {
     } else {
         RiskRating::new(Risk::Failover, "the last pod is removed, and it may be the primary")
     };
-    rating.by(format!(
-        "{finish}; to avoid a failover, switch over to a member that stays before you apply"
+    rating.by(roll_advice(
+        PATRONI_ROLL,
+        "; to avoid a failover, switch over to a member that stays before you apply",
     ))
 }
 
@@ -172,10 +171,10 @@ fn rate_grown_volume(field: &ChangedField<'_>) -> Option<RiskRating> {
         .iter()
         .any(|key| field.old["spec"][key] != field.new["spec"][key]);
     let script = roll_script(field.subject)?;
-    let command = if changes_pods {
-        format!("{script} --apply {KUSTOMIZATION}")
+    let options = if changes_pods {
+        format!(" --apply {KUSTOMIZATION}")
     } else {
-        script.to_owned()
+        String::new()
     };
     let rest = if changes_pods {
         ". Its other changes need a second apply, from your own kustomization if you have one"
@@ -185,9 +184,10 @@ fn rate_grown_volume(field: &ChangedField<'_>) -> Option<RiskRating> {
 
     let why = "the API server refuses the apply of this StatefulSet, and Flux then applies nothing. The data stays, \
                and pods restart only if their storage cannot grow while in use";
-    Some(RiskRating::new(Risk::Recreate, why).by(format!(
-        "after the refused apply, run `{command}`, which grows the PVCs and replaces the StatefulSet{rest}"
-    )))
+    let text = format!(
+        "after the refused apply, run `{script}{options}`, which grows the PVCs and replaces the StatefulSet{rest}"
+    );
+    Some(RiskRating::new(Risk::Recreate, why).by(RatingAdvice::script_with(script, options, text)))
 }
 
 fn rate_claim_template(field: &ChangedField<'_>, keys: &[&str]) -> RiskRating {

@@ -10,7 +10,7 @@ mod site;
 use std::collections::BTreeMap;
 
 use super::kubernetes::whole_change;
-use super::{Change, ChangeKind, Difference, Risk, RiskRating};
+use super::{Change, ChangeKind, Difference, RatingBasis, Risk, RiskRating, SubjectKind};
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::redis_layout::{LayoutEntry, ShardEntries};
 use crate::document::quote::yaml_string;
@@ -25,18 +25,6 @@ use site::PlannedRedis;
 /// The comments around the printed lines, by which a script can extract them.
 pub(crate) const LAYOUT_BEGIN: &str = "# begin layout";
 const LAYOUT_END: &str = "# end layout";
-
-const SUBJECT: &str = "Placement of redis.";
-const REFUSAL: &str = "do not apply this output";
-
-/// Whether a difference is a move that `render` refuses. The released type has no field that could say so.
-pub(crate) fn is_refused_move(difference: &Difference) -> bool {
-    let mut advice = difference
-        .changes
-        .iter()
-        .filter_map(|change| change.graded.how.as_deref());
-    difference.subject.starts_with(SUBJECT) && advice.any(|how| how.starts_with(REFUSAL))
-}
 
 /// The moves of all Redis datastores of a blueprint.
 pub(crate) struct RedisMoves<'a> {
@@ -213,7 +201,11 @@ pub(super) fn compare_nodes(
     }
 
     let all = RedisMoves { blueprint, sites };
-    let rating = RiskRating::new(Risk::DataLoss, all.harm()).by(format!("{REFUSAL}; {}", all.advice()));
+    let advice = format!("do not apply this output; {}", all.advice());
+    let rating = RiskRating {
+        basis: RatingBasis::Refused,
+        ..RiskRating::new(Risk::DataLoss, all.harm()).by(advice)
+    };
     for site in all.sites {
         let changes = site.moves.into_iter().map(|moved| Change {
             at: format!("nodes[{}]", moved.name),
@@ -255,12 +247,13 @@ fn rate_emptied_shards(planned: &PlannedRedis<'_>, existing: &ExistingNodes) -> 
 fn placement_difference(planned: &PlannedRedis<'_>, changes: Vec<Change>) -> Difference {
     Difference {
         region: Some(planned.region.name.clone()),
-        artifact: planned.path.clone(),
-        subject: format!("{SUBJECT}{}", planned.redis.name),
-        what: ChangeKind::Changed,
-        changes,
         origin: Some(path!["redis", &planned.redis.name]),
-        moved_from: None,
-        hunks: Vec::new(),
+        ..Difference::new(
+            &planned.path,
+            format!("Placement of redis.{}", planned.redis.name),
+            SubjectKind::Other,
+            ChangeKind::Changed,
+            changes,
+        )
     }
 }

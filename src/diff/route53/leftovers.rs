@@ -8,7 +8,7 @@ use super::ownership::{NameRole, OwnershipEvidence, RecordFate, check_endpoint, 
 use super::registry::{MARKER_LABEL, RegistryEntries};
 use super::{build_change, caller_reference, check_subject, record_subject};
 use crate::diff::content::dns;
-use crate::diff::{Change, ChangeKind, Comparison, Difference, RiskRating};
+use crate::diff::{Change, ChangeKind, Comparison, Difference, RiskRating, SubjectKind};
 use crate::kubernetes::tree::array_or_empty;
 use crate::render::dns::ZONE_FILE;
 
@@ -121,8 +121,13 @@ impl<'a> ZoneInventory<'a> {
                     "{subject} is not rendered, and stays because a foreign record or check uses it"
                 ));
             } else {
-                all.differences
-                    .push(left_difference(source, subject, check, dns::leftover_check()));
+                all.differences.push(left_difference(
+                    source,
+                    subject,
+                    SubjectKind::HealthCheck,
+                    check,
+                    dns::leftover_check(),
+                ));
             }
         }
     }
@@ -152,8 +157,13 @@ impl<'a> ZoneInventory<'a> {
                 }
                 RecordFate::Rendered | RecordFate::Conflict | RecordFate::Unrelated => continue,
             };
-            all.differences
-                .push(left_difference(record.source, subject, record.value, rating));
+            all.differences.push(left_difference(
+                record.source,
+                subject,
+                SubjectKind::Record,
+                record.value,
+                rating,
+            ));
         }
     }
 
@@ -269,27 +279,18 @@ fn entries_beyond(entries: &RegistryEntries, others: &RegistryEntries) -> Option
     (!beyond.is_empty()).then(|| Value::from(beyond))
 }
 
-fn left_difference(source: &str, subject: String, value: &Value, rating: RiskRating) -> Difference {
+fn left_difference(source: &str, subject: String, kind: SubjectKind, value: &Value, rating: RiskRating) -> Difference {
     let change = build_change(String::new(), ChangeKind::Left, Some(value.clone()), None, rating);
-    whole_difference(source, subject, change)
+    whole_difference(source, subject, kind, change)
 }
 
 /// `sides` has the live and the rendered value.
 fn registry_difference(name: &str, field: &str, sides: [Option<Value>; 2], rating: RiskRating) -> Difference {
     let [live, rendered] = sides;
     let change = build_change(field.to_owned(), ChangeKind::Changed, live, rendered, rating);
-    whole_difference(ZONE_FILE, format!("Registry of {name}"), change)
+    whole_difference(ZONE_FILE, format!("Registry of {name}"), SubjectKind::Registry, change)
 }
 
-fn whole_difference(artifact: &str, subject: String, change: Change) -> Difference {
-    Difference {
-        region: None,
-        artifact: artifact.to_owned(),
-        subject,
-        what: change.what.clone(),
-        changes: vec![change],
-        origin: None,
-        moved_from: None,
-        hunks: Vec::new(),
-    }
+fn whole_difference(artifact: &str, subject: String, kind: SubjectKind, change: Change) -> Difference {
+    Difference::new(artifact, subject, kind, change.what.clone(), vec![change])
 }

@@ -8,7 +8,7 @@ use super::expiry::BucketHistory;
 use super::rating::{TerraformBasis, compare_attributes, rate_creation, rate_deletion, rate_forgetting};
 use super::resource::TerraformResource;
 use super::roots::{DeclaredResource, RootModule, read_roots};
-use crate::diff::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating, origin_field};
+use crate::diff::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating, SubjectKind, origin_field};
 use crate::render::artifact::PROVIDER_SETTINGS;
 use crate::render::{ArtifactSet, Selection};
 use crate::state::Tree;
@@ -42,13 +42,14 @@ pub(crate) fn compare_roots(set: &ArtifactSet, selection: &Selection, tree: &Tre
             let former_region = || tree.files.get(&block.file)?.0.region.clone();
             all.differences.push(Difference {
                 region: artifact.map_or_else(former_region, |file| file.region.clone()),
-                artifact: block.file.clone(),
-                subject: block.resource.address.clone(),
                 origin: artifact.filter(|_| what != ChangeKind::Left).and_then(origin_field),
-                what,
-                changes,
-                moved_from: None,
-                hunks: Vec::new(),
+                ..Difference::new(
+                    &block.file,
+                    block.resource.address.clone(),
+                    SubjectKind::Resource(block.resource.address.clone()),
+                    what,
+                    changes,
+                )
             });
         }
     }

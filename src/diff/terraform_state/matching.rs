@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use crate::diff::terraform::{DeclaredResource, RootModule, TerraformResource};
-use crate::diff::{Change, ChangeKind, Difference, origin_field};
+use crate::diff::{Change, ChangeKind, Difference, SubjectKind, origin_field};
 use crate::render::{ArtifactSet, Selection};
 use crate::state::terraform::ResourceAddress;
 
@@ -160,7 +160,7 @@ impl<'a> RenderedIndex<'a> {
     /// The difference of a resource. One that is not rendered is reported under its source and that source's place.
     pub(super) fn to_difference(
         &self,
-        subject: String,
+        (subject, kind): (String, SubjectKind),
         rendered: Option<PlacedResource<'_>>,
         (source, place): (&str, Option<&str>),
         changes: Vec<Change>,
@@ -168,17 +168,18 @@ impl<'a> RenderedIndex<'a> {
         let file = rendered.map(|placed| placed.declared.file.as_str());
         let whole = changes.first().filter(|change| change.at.is_empty());
         let place = rendered.map(|placed| placed.place).or(place);
+        let what = whole.map_or(ChangeKind::Changed, |change| change.what.clone());
         Difference {
             region: place.filter(|place| *place != "global").map(str::to_owned),
-            artifact: file.unwrap_or(source).to_owned(),
-            subject,
-            what: whole.map_or(ChangeKind::Changed, |change| change.what.clone()),
             origin: file.and_then(|file| self.set.get(file)).and_then(origin_field),
-            changes,
-            moved_from: None,
-            hunks: Vec::new(),
+            ..Difference::new(file.unwrap_or(source), subject, kind, what, changes)
         }
     }
+}
+
+/// The subject of a resource's difference.
+pub(super) fn resource_subject(address: String) -> (String, SubjectKind) {
+    (address.clone(), SubjectKind::Resource(address))
 }
 
 /// An address without the key of the instance.

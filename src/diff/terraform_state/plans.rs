@@ -6,12 +6,13 @@ use serde_json::Value;
 
 use super::drift::{is_loss, rate_lowered_protection};
 use super::matching::RenderedIndex;
+use super::matching::resource_subject;
 use super::wording::{bare_change, is_within, short_list};
 use crate::diff::terraform::{
     BucketHistory, TerraformBasis, TerraformResource, compare_attributes, rate_creation, rate_deletion,
     rate_forgetting, rate_replacement,
 };
-use crate::diff::{Change, ChangeKind, Comparison, Risk, RiskRating};
+use crate::diff::{Change, ChangeKind, Comparison, Risk, RiskRating, SubjectKind};
 use crate::state::terraform::{PlannedAction, ResourceChange, TerraformPlan, TerraformSource};
 
 /// A change with both of its sides.
@@ -38,24 +39,24 @@ pub(super) fn rate_plan<'a>(
     let places = index.place_modules(named, edits.iter().map(|edit| (&edit.planned.address, edit.latest())));
     let seen_in = (file, named.or(places.get("").copied()));
     shown.extend(places.values().copied().chain(named));
-    let difference = |edit: &PlannedEdit<'_>, suffix: &str, changes: Vec<Change>| {
+    let difference = |edit: &PlannedEdit<'_>, subject_of: fn(String) -> (String, SubjectKind), changes: Vec<Change>| {
         let address = &edit.planned.address;
         let rendered = places
             .get(address.module.as_str())
             .and_then(|at| index.find_by_address(at, &address.local));
-        (!changes.is_empty()).then(|| index.to_difference(format!("{address}{suffix}"), rendered, seen_in, changes))
+        (!changes.is_empty()).then(|| index.to_difference(subject_of(address.to_string()), rendered, seen_in, changes))
     };
     let mut result = Comparison::default();
     result.differences.extend(
         edits
             .iter()
-            .filter_map(|edit| difference(edit, "", edit.rate(&history))),
+            .filter_map(|edit| difference(edit, resource_subject, edit.rate(&history))),
     );
     result.same = edits.len() - result.differences.len();
     let drift = plan.drift.iter().map(PlannedEdit::new);
     result
         .differences
-        .extend(drift.filter_map(|edit| difference(&edit, " (drift)", edit.rate_drift(&history))));
+        .extend(drift.filter_map(|edit| difference(&edit, drift_subject, edit.rate_drift(&history))));
     for action in &plan.invocations {
         let change = bare_change(
             "",
@@ -64,7 +65,7 @@ pub(super) fn rate_plan<'a>(
         );
         result
             .differences
-            .push(index.to_difference(action.clone(), None, seen_in, vec![change]));
+            .push(index.to_difference((action.clone(), SubjectKind::Other), None, seen_in, vec![change]));
     }
     if result.is_nothing() {
         // The plan itself is the evidence that an apply changes nothing.
@@ -81,6 +82,10 @@ pub(super) fn rate_plan<'a>(
         .unknown
         .extend(gap.map(|gap| format!("{file}: this plan is incomplete: {gap}; rate the next plan too")));
     result
+}
+
+fn drift_subject(address: String) -> (String, SubjectKind) {
+    (format!("{address} (drift)"), SubjectKind::Drift(address))
 }
 
 impl<'a> PlannedEdit<'a> {

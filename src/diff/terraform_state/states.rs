@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::drift::{mark_repairs, rate_lost_store};
 use super::leftovers::{has_lost_its_call, is_renderable, rendered_call, was_rendered};
+use super::matching::resource_subject;
 use super::matching::{PlacedResource, RenderedIndex, block_address, cloud_region, has_cloud_name};
 use super::wording::{bare_change, is_within, short_list};
 use crate::diff::terraform::{
@@ -106,9 +107,12 @@ impl<'a> StateComparison<'a> {
             };
             let changes = vec![bare_change("", ChangeKind::Left, rating)];
             let seen_in = (source.source.as_str(), place.or(top));
-            self.result
-                .differences
-                .push(index.to_difference(address.to_string(), None, seen_in, changes));
+            self.result.differences.push(index.to_difference(
+                resource_subject(address.to_string()),
+                None,
+                seen_in,
+                changes,
+            ));
         }
         self.applied.extend(places.values().copied());
         if !others.is_empty() {
@@ -212,9 +216,12 @@ impl<'a> StateComparison<'a> {
             if changes.is_empty() {
                 result.same += 1;
             } else {
-                result
-                    .differences
-                    .push(index.to_difference(subject, Some(pair.rendered), ("", None), changes));
+                result.differences.push(index.to_difference(
+                    resource_subject(subject),
+                    Some(pair.rendered),
+                    ("", None),
+                    changes,
+                ));
             }
         }
         for (&place, root) in index.roots.iter().filter(|(place, _)| places.contains(*place)) {
@@ -237,9 +244,12 @@ impl<'a> StateComparison<'a> {
                     };
                     let change = bare_change("", ChangeKind::Missing, rating);
                     let rendered = Some(PlacedResource { place, declared });
-                    result
-                        .differences
-                        .push(index.to_difference(subject, rendered, ("", None), vec![change]));
+                    result.differences.push(index.to_difference(
+                        resource_subject(subject),
+                        rendered,
+                        ("", None),
+                        vec![change],
+                    ));
                 } else {
                     unnamed.insert(subject);
                 }

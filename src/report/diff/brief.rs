@@ -10,7 +10,6 @@ use super::human::{
     write_times, write_title,
 };
 use super::{DiffReport, difference_marker, group_by_key, risk_label};
-use crate::diff::moves::{LAYOUT_BEGIN, is_refused_move};
 use crate::diff::{Difference, Risk};
 use crate::report::place::one_line;
 
@@ -57,9 +56,7 @@ fn format_report(report: &DiffReport<'_>, color: bool, is_long: bool) -> String 
 
 /// Whether a difference needs at most a restart. Nothing is left out of any other difference.
 fn is_routine(difference: &Difference) -> bool {
-    difference.is_rated()
-        && difference.risk() <= Risk::RollingRestart
-        && !instructions(difference).any(|how| how.contains(LAYOUT_BEGIN))
+    difference.is_rated() && difference.risk() <= Risk::RollingRestart
 }
 
 fn instructions(difference: &Difference) -> impl Iterator<Item = &str> {
@@ -87,7 +84,7 @@ fn follows_from(difference: &Difference, refused: &Difference) -> bool {
     let origins = difference.origin.as_ref().zip(refused.origin.as_ref());
     let is_same_datastore =
         difference.artifact == refused.artifact || origins.is_some_and(|(own, datastore)| own.starts_with(datastore));
-    is_same_datastore && difference.region == refused.region && !is_refused_move(difference)
+    is_same_datastore && difference.region == refused.region && !difference.is_refused()
 }
 
 impl BriefText<'_> {
@@ -96,7 +93,7 @@ impl BriefText<'_> {
         let all = self.report.comparison.differences.iter();
         let (adopted, all): (Vec<_>, Vec<_>) = all.partition(|difference| is_only_adopted(difference));
         let nearest = ChangeLayer::nearest(&all);
-        let refusals = Vec::from_iter(all.iter().copied().filter(|difference| is_refused_move(difference)));
+        let refusals = Vec::from_iter(all.iter().copied().filter(|difference| difference.is_refused()));
         let is_moot = |difference: &&Difference| refusals.iter().any(|refused| follows_from(difference, refused));
         // A risky or unrated difference shares its lines only with differences that have the same lines.
         let groups = group_by_key(&all, |difference| {

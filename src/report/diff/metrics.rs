@@ -72,7 +72,7 @@ pub fn metrics(report: &DiffReport<'_>, blueprint: &str, error_count: usize, now
     family(
         "hagen_diff_uncompared",
         "Parts of datastores that were not compared, for example for lack of a permission.",
-        vec![(String::new(), report.comparison.gap_count() as u64)],
+        vec![(String::new(), report.comparison.gaps as u64)],
     );
     family(
         "hagen_diff_last_run_timestamp_seconds",

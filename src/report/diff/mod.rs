@@ -106,11 +106,7 @@ impl DiffReport<'_> {
             .filter(|(n, _)| *n > 0)
             .map(|(n, words)| format!("{n} {words}"))
             .collect();
-        let caveat = if self.comparison.gap_count() > 0 {
-            "incomplete: "
-        } else {
-            ""
-        };
+        let caveat = if self.comparison.gaps > 0 { "incomplete: " } else { "" };
         format!(
             "{caveat}{}; {} unchanged; {}",
             parts.join(", "),
@@ -122,7 +118,7 @@ impl DiffReport<'_> {
     /// The notes go to another stream, so this line must itself say what the lack of differences is worth.
     fn format_agreement(&self) -> String {
         let same = self.comparison.same;
-        if !self.unread.is_empty() || self.comparison.gap_count() > 0 {
+        if !self.unread.is_empty() || self.comparison.gaps > 0 {
             format!("incomplete: {same} unchanged, but some parts were not compared")
         } else if self.comparison.unknown.is_empty() {
             format!("no difference; {same} unchanged")

@@ -6,10 +6,11 @@ use std::rc::Rc;
 
 use serde_json::{Value, json};
 
+use crate::diff::ManifestLine;
 use crate::diff::Step;
 use crate::diff::handwritten::locate::find_span;
 use crate::diff::handwritten::sides::{
-    ChartPackage, FieldLocator, ManifestEnvironment, ManifestLine, ManifestObject, UncomparedFile, UnrenderedChart,
+    ChartPackage, FieldLocator, ManifestEnvironment, ManifestObject, UncomparedFile, UnrenderedChart,
 };
 use crate::diff::handwritten::value_paths::{child_path, value_at};
 use crate::document::{Node, Source, plain, yaml};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::entries::{DeployedSide, ManifestRoot};
 use super::files::ChangedFiles;
 use crate::diagnostics::gap::GapReason;
-use crate::diff::handwritten::sides::ManifestLine;
+use crate::diff::ManifestLine;
 use crate::manifest_build::{BuildGap, BuildName, BuildOutput};
 
 /// A build that a program did not complete, or a chart that it left out.

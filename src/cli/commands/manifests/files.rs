@@ -9,7 +9,7 @@ use super::request::SidesRequest;
 use crate::cli::commands::collect::portable_name;
 use crate::cli::commands::since::real_path;
 use crate::cli::{Failure, config_name};
-use crate::diff::handwritten::sides::ManifestLine;
+use crate::diff::ManifestLine;
 use crate::document::Span;
 use crate::manifest_build::repository::display_name;
 use crate::manifest_build::{BuildName, BuildRepository, FormerFiles};

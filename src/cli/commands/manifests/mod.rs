@@ -50,19 +50,15 @@ pub(crate) fn run(args: &Diff, console: &mut Console) -> Result<ExitStatus, Fail
     sides.uncompared.sort();
     sides.uncompared.dedup();
 
-    let mut compared = compare_sides(&sides);
-    compared.comparison.accept_unrated(&args.accept_unrated);
-    Masks::hide_handwritten(
-        &mut compared.comparison.differences,
-        &sides.secrets,
-        args.show_variables,
-    );
+    let mut comparison = compare_sides(&sides);
+    comparison.accept_unrated(&args.accept_unrated);
+    Masks::hide_handwritten(&mut comparison.differences, &sides.secrets, args.show_variables);
     let objectives = args
         .fail_on_regression
         .then(|| regressions::compare_objectives(&sides, options));
 
     let mut report = ManifestReport {
-        compared,
+        comparison,
         uncompared: sides.uncompared,
         broken: sides.broken,
         empty_paths,
@@ -178,7 +174,7 @@ fn is_manifest(file: &Path, bytes: &[u8]) -> bool {
 /// A message may quote a file, or a name that a build took from a Secret.
 fn hide_in_messages(report: &mut ManifestReport, secrets: &[String]) {
     let mut mask = Masks::for_messages(secrets);
-    let comparison = &mut report.compared.comparison;
+    let comparison = &mut report.comparison;
     let mut messages = Vec::from_iter(&mut report.broken);
     messages.extend(comparison.notes.iter_mut().chain(&mut comparison.unknown));
     for gap in &mut report.uncompared {
@@ -208,7 +204,7 @@ fn print_report(args: &Diff, report: &mut ManifestReport, console: &mut Console)
         }
         DiffFormat::Json => console.print_result(&report.json()),
         DiffFormat::Markdown => {
-            let compared = report.compared.lines.iter_mut().map(|line| &mut line.file);
+            let compared = report.comparison.differences.iter_mut().map(|it| &mut it.line.file);
             for file in compared.chain(report.uncompared.iter_mut().map(|gap| &mut gap.file)) {
                 *file = paths::in_repository(file);
             }

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use super::{ManifestReport, ManifestRow, describe_kind, describe_risk, environment_suffix};
+use super::{ManifestReport, describe_kind, describe_risk, environment_suffix};
 use crate::diff::handwritten::sides::UncomparedFile;
-use crate::diff::{ChangeKind, Risk};
+use crate::diff::{ChangeKind, Difference, Risk};
 use crate::report::diff::groups::{GroupingKey, NAMED};
 use crate::report::diff::human::{ChangeStyle, Paint, write_changes, write_title};
 use crate::report::diff::json::DiffJson;
@@ -26,7 +26,8 @@ impl ManifestReport {
             names_owners: false,
         };
         let mut out = one_line(&(self.verdict() + &self.coverage_suffix())) + "\n\n";
-        for ManifestRow { difference, line } in self.rows() {
+        for difference in self.rows() {
+            let line = &difference.line;
             write_title(difference, &describe_risk(difference), style.paint, &mut out);
             let action = format!("{}{}", describe_kind(difference), environment_suffix(difference));
             let place = format!("{}:{}, {action}", line.file, line.line);
@@ -51,10 +52,10 @@ impl ManifestReport {
     pub(crate) fn json(&self) -> String {
         let unknown = self.unknowns();
         let regressions = self.objectives.as_ref().map(|it| it.regressions.as_slice());
-        let mut json = DiffJson::new(&self.compared.comparison, &self.broken, regressions);
+        let mut json = DiffJson::new(&self.comparison, &self.broken, regressions);
         json.unknown = &unknown;
         json.not_compared = Some(&self.uncompared);
-        for (difference, line) in json.differences.iter_mut().zip(&self.compared.lines) {
+        for (difference, Difference { line, .. }) in json.differences.iter_mut().zip(self.differences()) {
             difference.artifact = &line.file;
             difference.line = Some(line.line);
         }
@@ -74,20 +75,20 @@ impl ManifestReport {
         out += &markdown::fit_notes(self.notes().iter(), limit / 10);
 
         let rows = self.rows();
-        let groups = group_by_key(&Vec::from_iter(&rows), |row| GroupingKey::of_edits(row.difference));
+        let groups = group_by_key(&rows, GroupingKey::of_edits);
         let notable = groups.iter().filter(|group| self.is_notable(group[0])).count();
         let shown = groups.len().min(notable + MAX_ROUTINE_ROWS);
         out += &self.render_table(&groups, shown, limit.saturating_sub(out.len()));
 
         // The row of a harmless new object says everything about it.
-        let has_details = |row: &ManifestRow<'_>| self.is_notable(row) || row.difference.what != ChangeKind::Missing;
+        let has_details = |row: &Difference| self.is_notable(row) || row.what != ChangeKind::Missing;
         let detailed = Vec::from_iter(groups[..shown].iter().filter(|group| has_details(group[0])));
         out += &markdown::fit_blocks(&detailed, limit.saturating_sub(out.len()), details_block);
         out
     }
 
-    fn is_notable(&self, row: &ManifestRow<'_>) -> bool {
-        self.stops(row.difference) || row.difference.risk() > Risk::RollingRestart
+    fn is_notable(&self, row: &Difference) -> bool {
+        self.stops(row) || row.risk() > Risk::RollingRestart
     }
 
     fn uncompared_groups(&self) -> Vec<Vec<&UncomparedFile>> {
@@ -105,11 +106,11 @@ impl ManifestReport {
     }
 
     /// A row for each of the first `shown` groups, as far as they fit. The last row counts the others.
-    fn render_table(&self, groups: &[Vec<&ManifestRow<'_>>], shown: usize, room: usize) -> String {
+    fn render_table(&self, groups: &[Vec<&Difference>], shown: usize, room: usize) -> String {
         const HEAD: &str = "\n| change | object | risk | file |\n|---|---|---|---|\n";
         let count_rest = |at: usize| {
             let count: usize = groups[at..].iter().map(Vec::len).sum();
-            let worst = describe_risk(groups[at][0].difference);
+            let worst = describe_risk(groups[at][0]);
             format!("| … | {count} more | up to {worst} | |\n")
         };
         let mut rows = Vec::from_iter(groups[..shown].iter().map(|group| self.table_row(group)));
@@ -119,8 +120,8 @@ impl ManifestReport {
         if body.is_empty() { body } else { HEAD.to_owned() + &body }
     }
 
-    fn table_row(&self, group: &[&ManifestRow<'_>]) -> String {
-        let first = group[0].difference;
+    fn table_row(&self, group: &[&Difference]) -> String {
+        let first = group[0];
         let most = if self.is_notable(group[0]) { 4 * NAMED } else { NAMED };
         let bold = if self.stops(first) { "**" } else { "" };
         let places = group.iter().map(|row| format!("{}:{}", row.line.file, row.line.line));
@@ -143,8 +144,8 @@ fn list_distinct(items: impl Iterator<Item = String>, most: usize) -> String {
     all.join(", ")
 }
 
-fn list_objects(group: &[&ManifestRow<'_>], most: usize, quote: fn(&str) -> String) -> String {
-    let differences = || group.iter().map(|row| row.difference);
+fn list_objects(group: &[&Difference], most: usize, quote: fn(&str) -> String) -> String {
+    let differences = || group.iter();
     let names = differences().map(|it| quote(&format!("{}{}", it.subject, moved_from_suffix(it))));
     let names = list_distinct(names, most);
     let environments = list_distinct(differences().filter_map(|it| it.region.as_deref()).map(quote), most);
@@ -155,12 +156,11 @@ fn list_objects(group: &[&ManifestRow<'_>], most: usize, quote: fn(&str) -> Stri
     }
 }
 
-fn details_block(group: &[&ManifestRow<'_>], room: usize) -> String {
+fn details_block(group: &[&Difference], room: usize) -> String {
     let title = list_objects(group, NAMED, |name| format!("<code>{}</code>", escape_html(name)));
-    let differences = Vec::from_iter(group.iter().map(|row| row.difference));
     let style = ChangeStyle {
         names_owners: false,
         ..ChangeStyle::PLAIN
     };
-    markdown::titled_block(&title, &differences, style, room)
+    markdown::titled_block(&title, group, style, room)
 }

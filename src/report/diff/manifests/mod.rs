@@ -6,14 +6,13 @@ mod regressions;
 use std::cmp::Reverse;
 
 use super::gate::{first_names, worst_rating};
-use crate::diff::handwritten::ManifestComparison;
-use crate::diff::handwritten::sides::{ManifestLine, UncomparedFile};
+use crate::diff::handwritten::sides::UncomparedFile;
 use crate::diff::regression::ObjectiveComparison;
-use crate::diff::{ChangeKind, Difference, Risk, RiskRating};
+use crate::diff::{ChangeKind, Comparison, Difference, Risk, RiskRating};
 
 /// A masked comparison of hand-written manifests, with the gates that were asked for.
 pub(crate) struct ManifestReport {
-    pub compared: ManifestComparison,
+    pub comparison: Comparison,
     /// Sorted by file. A file can have several causes.
     pub uncompared: Vec<UncomparedFile>,
     /// A sentence for each file or build that the change makes unreadable.
@@ -24,11 +23,6 @@ pub(crate) struct ManifestReport {
     pub requires_coverage: bool,
     /// `None` without `--fail-on-regression`.
     pub objectives: Option<ObjectiveComparison>,
-}
-
-struct ManifestRow<'a> {
-    difference: &'a Difference,
-    line: &'a ManifestLine,
 }
 
 impl ManifestReport {
@@ -42,7 +36,7 @@ impl ManifestReport {
     }
 
     fn differences(&self) -> &[Difference] {
-        &self.compared.comparison.differences
+        &self.comparison.differences
     }
 
     fn stops(&self, difference: &Difference) -> bool {
@@ -50,10 +44,9 @@ impl ManifestReport {
     }
 
     /// The worst change comes first. A known danger ranks above an unrated change, which only counts as data loss.
-    fn rows(&self) -> Vec<ManifestRow<'_>> {
-        let pairs = self.differences().iter().zip(&self.compared.lines);
-        let mut rows = Vec::from_iter(pairs.map(|(difference, line)| ManifestRow { difference, line }));
-        rows.sort_by_key(|ManifestRow { difference, .. }| {
+    fn rows(&self) -> Vec<&Difference> {
+        let mut rows = Vec::from_iter(self.differences());
+        rows.sort_by_key(|difference| {
             let danger = difference.rated_risk().filter(|risk| *risk > Risk::RollingRestart);
             Reverse((self.stops(difference), danger, difference.risk()))
         });
@@ -62,7 +55,7 @@ impl ManifestReport {
 
     /// Quotes the worst change if it is above this risk.
     fn quote_worst(&self, max: Risk) -> Option<String> {
-        let mut differences = self.rows().into_iter().map(|row| row.difference);
+        let mut differences = self.rows().into_iter();
         let worst = differences.find(|difference| difference.exceeds(max))?;
         let why = &worst_rating(worst, max)?.why;
         let place = environment_suffix(worst);
@@ -158,7 +151,7 @@ impl ManifestReport {
     }
 
     fn summary_line(&self) -> String {
-        let mut line = format!("{}; {} unchanged", self.count_changes(), self.compared.comparison.same);
+        let mut line = format!("{}; {} unchanged", self.count_changes(), self.comparison.same);
         let above = self.differences().iter().filter(|it| self.stops(it)).count();
         if let Some(max) = self.max.filter(|_| above > 0) {
             line += &format!("; {above} above {}", max.name());
@@ -177,12 +170,12 @@ impl ManifestReport {
         let describe = |path| format!("git tracks no Kubernetes manifest in `{path}`, before or after the change");
         let mut all = Vec::from_iter(self.empty_paths.iter().map(describe));
         all.extend(self.objectives.iter().flat_map(|it| it.gaps.clone()));
-        all.extend_from_slice(&self.compared.comparison.unknown);
+        all.extend_from_slice(&self.comparison.unknown);
         all
     }
 
     pub(crate) fn notes(&self) -> Vec<String> {
-        [self.unknowns(), self.compared.comparison.notes.clone()].concat()
+        [self.unknowns(), self.comparison.notes.clone()].concat()
     }
 }
 
