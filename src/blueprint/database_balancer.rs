@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::Blueprint;
 use super::raw::{DatabaseBalancer, Provider};
-use crate::knowledge::address_range::AddressRange;
+use crate::knowledge::address_range::{covers_much_of_the_internet, parse_range};
 use crate::kubernetes::tree::array_or_empty;
 
 /// Records `private: true` on the Service, so that `diff` sees the decision in rendered output and in a cluster.
@@ -115,6 +115,6 @@ impl BalancerExposure {
 }
 
 fn is_restriction(range: &Value) -> bool {
-    let range = range.as_str().and_then(AddressRange::parse);
-    range.is_some_and(|range| !range.covers_much_of_the_internet())
+    let range = range.as_str().and_then(parse_range);
+    range.is_some_and(|range| !covers_much_of_the_internet(range))
 }

@@ -64,7 +64,7 @@ impl Decoded {
         let (text, fault) = if bytes.len() > yaml::BLUEPRINT * (1 + usize::from(wide)) + 3 {
             (String::new(), Some(Fault::TooLarge))
         } else {
-            match text::decode(bytes) {
+            match text::decode(&bytes) {
                 Ok(text) => (text, None),
                 Err(broken) => (broken.text, Some(Fault::NotUtf8 { at: broken.at, wide })),
             }

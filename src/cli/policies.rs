@@ -143,5 +143,5 @@ fn read_text(file: &Path, left: &mut u64) -> Result<String, Failure> {
         );
     }
     *left -= read;
-    text::decode(bytes).map_err(|_| Failure::new(format!("{}: not UTF-8 text", file.display())))
+    text::decode(&bytes).map_err(|_| Failure::new(format!("{}: not UTF-8 text", file.display())))
 }

@@ -62,7 +62,7 @@ fn roll_back(begun: Vec<(&Path, Option<StagedFile>)>, mut failure: Failure) -> F
 pub(super) fn encode_like_file(path: &Path, text: &str) -> Result<Vec<u8>, Failure> {
     let bytes = fs::read(path).map_err(|error| Failure::from_io("read", path, &error))?;
     let encoding = Encoding::of(&bytes);
-    let has_returns = text::decode(bytes).is_ok_and(|old| old.contains('\r') && !old.contains('\n'));
+    let has_returns = text::decode(&bytes).is_ok_and(|old| old.contains('\r') && !old.contains('\n'));
     Ok(if has_returns {
         encoding.encode(&text.replace('\n', "\r"))
     } else {

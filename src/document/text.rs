@@ -63,13 +63,14 @@ pub(crate) fn is_gzip(bytes: &[u8]) -> bool {
 }
 
 /// The text of a file, without its byte-order mark.
-pub fn decode(bytes: Vec<u8>) -> Result<String, Broken> {
-    match Encoding::of(&bytes) {
-        Encoding::Utf8 => decode_utf8(bytes),
-        Encoding::MarkedUtf8 => decode_utf8(bytes[3..].to_vec()),
-        Encoding::Utf16Le => decode_utf16(&bytes[2..], u16::from_le_bytes),
-        Encoding::Utf16Be => decode_utf16(&bytes[2..], u16::from_be_bytes),
+pub fn decode(bytes: &[u8]) -> Result<String, Broken> {
+    let (text, _, is_broken) = encoding_rs::UTF_8.decode(bytes);
+    let text = text.into_owned();
+    if !is_broken {
+        return Ok(text);
     }
+    let at = text.find(char::REPLACEMENT_CHARACTER).unwrap_or_default();
+    Err(Broken { text, at })
 }
 
 /// A text with line feeds alone, also where a checkout on Windows put a carriage return before each.
@@ -78,35 +79,6 @@ pub fn with_line_feeds(text: String) -> String {
         text.replace("\r\n", "\n")
     } else {
         text
-    }
-}
-
-fn decode_utf8(bytes: Vec<u8>) -> Result<String, Broken> {
-    String::from_utf8(bytes).map_err(|error| Broken {
-        at: error.utf8_error().valid_up_to(),
-        text: String::from_utf8_lossy(error.as_bytes()).into_owned(),
-    })
-}
-
-fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Broken> {
-    let mut pairs = bytes.chunks_exact(2);
-    let units: Vec<u16> = pairs.by_ref().map(|pair| unit([pair[0], pair[1]])).collect();
-    let mut text = String::with_capacity(units.len());
-    let mut broken = None;
-    for read in char::decode_utf16(units) {
-        if read.is_err() {
-            broken.get_or_insert(text.len());
-        }
-        text.push(read.unwrap_or(char::REPLACEMENT_CHARACTER));
-    }
-    // An odd byte is left at the end.
-    if !pairs.remainder().is_empty() {
-        broken.get_or_insert(text.len());
-        text.push(char::REPLACEMENT_CHARACTER);
-    }
-    match broken {
-        Some(at) => Err(Broken { text, at }),
-        None => Ok(text),
     }
 }
 
@@ -125,13 +97,13 @@ mod tests {
         ] {
             let bytes = encoding.encode(text);
             assert_eq!(Encoding::of(&bytes), encoding);
-            assert_eq!(decode(bytes).as_deref(), Ok(text), "{encoding:?}");
+            assert_eq!(decode(&bytes).as_deref(), Ok(text), "{encoding:?}");
         }
     }
 
     #[test]
     fn decoding_errors_have_an_offset() {
-        let broken = |bytes: &[u8]| decode(bytes.to_vec()).unwrap_err();
+        let broken = |bytes: &[u8]| decode(bytes).unwrap_err();
         assert_eq!(
             broken(b"a\xfc!"),
             Broken {

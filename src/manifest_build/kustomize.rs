@@ -373,7 +373,7 @@ impl OverlayCollector<'_> {
 
     fn read_copy(&self, directory: &Path, written: &str) -> String {
         let copy = self.copy_path(&paths::normalize(&directory.join(written)));
-        text::decode(self.input.file(&copy).to_vec()).unwrap_or_default()
+        text::decode(self.input.file(&copy)).unwrap_or_default()
     }
 
     fn add_inline_patch(&mut self, entry: &Node) {

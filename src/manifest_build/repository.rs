@@ -228,7 +228,7 @@ impl BuildRepository {
 
     /// Reads a text without adding it to the sources. A byte that is not UTF-8 is replaced.
     pub(crate) fn peek_text(&self, path: &Path) -> Option<String> {
-        let text = text::decode(self.peek_bytes(path)?).unwrap_or_else(|broken| broken.text);
+        let text = text::decode(&self.peek_bytes(path)?).unwrap_or_else(|broken| broken.text);
         (!text.contains('\0')).then_some(text)
     }
 
@@ -295,10 +295,8 @@ impl BuildRepository {
 
     fn add_source(&mut self, path: &Path, bytes: &[u8]) -> u32 {
         *self.indices.entry(path.to_path_buf()).or_insert_with(|| {
-            self.sources.push(Source::new(
-                display_name(path),
-                text::decode(bytes.to_vec()).unwrap_or_default(),
-            ));
+            self.sources
+                .push(Source::new(display_name(path), text::decode(bytes).unwrap_or_default()));
             self.paths.push(path.to_path_buf());
             self.sources.len() as u32 - 1
         })

@@ -13,7 +13,7 @@ use crate::kubernetes::tree::ObjectTree;
 fn read_kustomization(directory: &Path) -> Option<Value> {
     let files = ["kustomization.yaml", "kustomization.yml", "Kustomization"].map(|name| directory.join(name));
     let file = files.iter().find(|file| file.is_file())?;
-    let text = read_regular_file(file).ok().and_then(|bytes| text::decode(bytes).ok());
+    let text = read_regular_file(file).ok().and_then(|bytes| text::decode(&bytes).ok());
     let text = text.unwrap_or_default();
     let yaml::ParsedYaml { documents, .. } = yaml::parse_foreign(&Source::new(String::new(), text), 0);
     Some(documents.first().map(plain::json).unwrap_or_default())

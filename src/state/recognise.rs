@@ -131,7 +131,8 @@ pub(super) fn decode_source(source: &str, bytes: Vec<u8>) -> Result<String, Sour
         ));
     }
     // PowerShell writes UTF-16.
-    let text = text::decode(bytes).map_err(|_| SourceError::new(source, "it is not UTF-8", "save it as UTF-8 text"))?;
+    let text =
+        text::decode(&bytes).map_err(|_| SourceError::new(source, "it is not UTF-8", "save it as UTF-8 text"))?;
     if text.trim().is_empty() {
         return Err(SourceError::new(
             source,

@@ -133,7 +133,7 @@ fn read_lock(env: &dyn Env, root: &Path, force: bool) -> Result<(Vec<Lock>, Stri
         Some(_) => return Err(unreadable("it is not a regular file".to_owned())),
     }
     let bytes = env.read(&path).map_err(|e| WriteError::io("read", &path, e))?;
-    let text = with_line_feeds(decode(bytes).unwrap_or_else(|broken| broken.text));
+    let text = with_line_feeds(decode(&bytes).unwrap_or_else(|broken| broken.text));
     let mut locks = Vec::new();
     let mut damage = None;
     for side in markers::split_sides(&text).map_or_else(|| vec![text.clone()], Vec::from) {

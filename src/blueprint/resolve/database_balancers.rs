@@ -9,7 +9,7 @@ use crate::blueprint::raw::DatabaseBalancer;
 use crate::blueprint::{Blueprint, Postgres, Region, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
-use crate::knowledge::address_range::AddressRange;
+use crate::knowledge::address_range::parse_range;
 use crate::kubernetes::external_dns;
 use crate::kubernetes::tree::ObjectTree;
 use crate::path;
@@ -41,9 +41,9 @@ impl Resolver<'_> {
 }
 
 fn check_range(at: Path, text: &str) -> Option<Diagnostic> {
-    let fix = match AddressRange::parse(text) {
+    let fix = match parse_range(text) {
         // Programs disagree on whether `10.1.2.3/16` means one address or the network.
-        Some(range) if range.network() != range => format!("use `{}`", range.network()),
+        Some(range) if range.trunc() != range => format!("use `{}`", range.trunc()),
         Some(_) => return None,
         None => "use something like `10.0.0.0/8`".to_owned(),
     };

@@ -349,7 +349,7 @@ fn add_text(name: String, bytes: Vec<u8>, collected: &mut CollectedFiles, output
         return;
     }
     let encoding = Encoding::of(&bytes);
-    let text = match text::decode(bytes) {
+    let text = match text::decode(&bytes) {
         Ok(text) => text,
         Err(broken) if broken.text.contains('\0') => {
             collected.skip_file(name, "not a text file", output);
@@ -416,7 +416,7 @@ pub(super) fn collect_at_revision(since: &InputHistory, args: &Check, now: &Coll
     let mut texts: Vec<(String, String, bool)> = Vec::new();
     let mut add = |name: String, bytes: &[u8]| {
         if bytes.len() as u64 <= MAX_FILE_BYTES
-            && let text = text::decode(bytes.to_vec()).unwrap_or_else(|broken| broken.text)
+            && let text = text::decode(bytes).unwrap_or_else(|broken| broken.text)
             && !text.contains('\0')
         {
             texts.push((name, text, Encoding::of(bytes) != Encoding::Utf8));

@@ -334,7 +334,7 @@ impl BaselineFile {
             return Err(Failure::new(format!("{} is larger than 64 MiB", self.display_name))
                 .hint("name the file that `--write-baseline` wrote"));
         }
-        text::decode(bytes).map_err(|_| {
+        text::decode(&bytes).map_err(|_| {
             Failure::new(format!(
                 "{}: this is not a baseline: it is not a text file",
                 self.display_name

@@ -47,7 +47,7 @@ pub(super) fn read_overrides(directory: Option<&Path>) -> Result<BTreeMap<String
             continue;
         }
         let bytes = std::fs::read(entry.path()).map_err(|error| Failure::from_io("read", entry.path(), &error))?;
-        let text = text::decode(bytes).map_err(|_| {
+        let text = text::decode(&bytes).map_err(|_| {
             Failure::new(format!("{}: it is not UTF-8 text", entry.path().display())).hint("save it as UTF-8")
         })?;
         found.insert(name, text);

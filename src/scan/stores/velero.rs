@@ -70,8 +70,7 @@ fn matches_glob(pattern: &str, name: &str) -> bool {
     if pattern == "*" || !pattern.contains(['*', '?', '[']) {
         return pattern == "*" || pattern == name;
     }
-    let expression = pattern.replace('*', ".*").replace('?', ".").replace("[!", "[^");
-    regex_lite::Regex::new(&format!("^{expression}$")).is_ok_and(|expression| expression.is_match(name))
+    globset::Glob::new(pattern).is_ok_and(|glob| glob.compile_matcher().is_match(name))
 }
 
 /// The thing that a Schedule lacks to save a volume.

@@ -150,7 +150,7 @@ impl RunningSources {
     /// A directory often holds the files of other programs too. Their errors leave no gap.
     pub(crate) fn read_found_file(&mut self, name: &str, path: &Path) -> Result<(), SourceError> {
         let bytes = read_bytes(name, path)?;
-        let text = text::decode(bytes.clone()).unwrap_or_else(|broken| broken.text);
+        let text = text::decode(&bytes).unwrap_or_else(|broken| broken.text);
         let is_marked = text.contains("apiVersion") && text.contains("kind") || text.contains("terraform_version");
         let may_belong = text::is_gzip(&bytes)
             || !text.contains(dump::OWN_VERSION) && (is_marked || dump::has_manifest(&Source::new(name, text)));

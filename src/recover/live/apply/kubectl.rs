@@ -7,13 +7,13 @@ use anyhow::anyhow;
 use serde_json::{Value, json};
 
 use super::change::{LAST_APPLIED, NamedObjects, object_name, without_epoch};
-use super::merge::merge_patch;
 use super::owners::{INTERIM_MANAGER, find_applier};
 use crate::env::Os;
 use crate::kubernetes::tree::array_or_empty;
 use crate::procedure::call::{CommandCall, PATCH_FROM_INPUT};
 use crate::recover::live::executor::CommandExecutor;
 use crate::recover::live::judge::failure_reason;
+use crate::recover::stages::patch::merge_patch;
 
 /// The objects of one run. kubectl sends its requests one after another.
 const BATCH: usize = 40;

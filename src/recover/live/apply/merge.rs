@@ -217,20 +217,6 @@ pub(super) fn covers(live: &Value, rendered: &Value, allows_more_items: bool) ->
     }
 }
 
-/// The JSON merge patch (RFC 7386) from one value to another.
-pub(super) fn merge_patch(from: &Value, to: &Value) -> Value {
-    let Value::Object(before) = from else { return to.clone() };
-    let Value::Object(after) = to else { return to.clone() };
-    let keys: BTreeSet<&String> = before
-        .keys()
-        .chain(after.keys())
-        .filter(|key| from[*key] != to[*key])
-        .collect();
-    keys.into_iter()
-        .map(|key| (key.clone(), merge_patch(&from[key], &to[key])))
-        .collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
