@@ -12,11 +12,10 @@ use super::raw::declared_stores::{DeclaredStore, FailoverMode, RunBy, SpreadRule
 use super::raw::observed_instances::FailingPart;
 use super::raw::pod_place::PodPlace;
 use crate::document::{Node, Path};
-use crate::kubernetes::cloudnative_instances::{instance_labels, instance_scheduling, listed_hosts};
+use crate::kubernetes::cloudnative_instances::{instance_group, instance_scheduling, listed_hosts};
 use crate::kubernetes::node_selection::is_zone;
 use crate::kubernetes::pod_group::PodGroup;
 use crate::kubernetes::scheduling::{MemberSpread, PodDomain, RuleDefect, SchedulingFields, Separation};
-use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 
 impl<'a> MergedCluster<'a> {
@@ -144,13 +143,8 @@ impl<'a> MergedCluster<'a> {
     }
 
     fn instance_pods(self) -> PodGroup<'a> {
-        let name = self.cluster.object();
-        let inherited = self.block.spec.at("inheritedMetadata.labels").entries();
-        let mut labels = Vec::from_iter(inherited.map(|(key, value)| (key, value.as_str().map(str::to_owned))));
-        for (key, value) in instance_labels(&name) {
-            labels.push((key, (!value.is_empty()).then(|| value.to_owned())));
-        }
-        PodGroup::from_operator(&labels).in_namespace(self.namespace)
+        let inherited = self.block.spec.at("inheritedMetadata.labels");
+        instance_group(&self.cluster.object(), inherited).in_namespace(self.namespace)
     }
 
     fn instance_spread(self, scheduling: &SchedulingFields<'_>) -> StoreSpread {

@@ -3,7 +3,8 @@
 use serde_json::Value;
 
 use super::node_selection::{HOSTNAME, NodeLabel, NodeSelection};
-use super::scheduling::{MemberSpread, SchedulingFields, text};
+use super::pod_group::PodGroup;
+use super::scheduling::{MemberSpread, PlacementRules, SchedulingFields, text};
 use super::tree::ObjectTree;
 use crate::document::Node;
 
@@ -45,9 +46,11 @@ pub(crate) fn instance_replication(spec: &Node) -> Option<StoreReplication> {
 }
 
 /// `has_own_rule` says whether `enablePodAntiAffinity` is on. By default that rule only prefers different nodes.
-pub(crate) fn instance_scheduling(spec: &Node, has_own_rule: bool) -> SchedulingFields<'_> {
+pub(crate) fn instance_scheduling<T: ObjectTree>(spec: &T, has_own_rule: bool) -> SchedulingFields<'_, T> {
     let affinity = spec.at("affinity");
-    let key = text(affinity, "topologyKey").unwrap_or(HOSTNAME);
+    let key = Some(affinity.text("topologyKey"))
+        .filter(|key| !key.is_empty())
+        .unwrap_or(HOSTNAME);
     let strength = if affinity.text("podAntiAffinityType") == "required" {
         MemberSpread::Required
     } else {
@@ -82,4 +85,22 @@ pub(crate) const fn instance_labels(name: &str) -> [(&'static str, &str); 9] {
         ("cnpg.io/podRole", "instance"),
         ("role", ""),
     ]
+}
+
+/// The instances of the Cluster `name`, which also get the labels `inherited`.
+pub(crate) fn instance_group<'a>(name: &str, inherited: &'a Value) -> PodGroup<'a> {
+    let inherited = inherited.entries();
+    let mut labels = Vec::from_iter(inherited.map(|(key, value)| (key, value.as_str().map(str::to_owned))));
+    for (key, value) in instance_labels(name) {
+        labels.push((key, (!value.is_empty()).then(|| value.to_owned())));
+    }
+    PodGroup::from_operator(&labels)
+}
+
+/// The rules that place the instances of a whole Cluster object.
+pub(crate) fn cluster_rules(cluster: &Value) -> PlacementRules<'_, Value> {
+    let spec = &cluster["spec"];
+    let pods = instance_group(cluster.text("metadata.name"), spec.at("inheritedMetadata.labels"));
+    let scheduling = instance_scheduling(spec, spec.at("affinity.enablePodAntiAffinity") != false);
+    scheduling.rules(&pods.in_namespace(cluster["metadata"]["namespace"].as_str()))
 }

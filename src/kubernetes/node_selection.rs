@@ -217,8 +217,3 @@ impl<'a, T: ObjectTree> NodeSelection<'a, T> {
         (self.listed_values(label)?.len() == 1).then_some((first.values.first()?, field))
     }
 }
-
-/// Whether a term or a constraint spreads over the same places as `key`. Zones have several labels.
-pub(crate) fn has_topology(term: &Value, key: &str) -> bool {
-    NodeLabel::from_key(term.text("topologyKey")) == NodeLabel::from_key(key)
-}

@@ -58,6 +58,8 @@ pub(crate) struct PlacementRule<'a, T> {
     /// The map with `topologyKey` and `labelSelector`. It is null for a rule that an operator adds.
     pub written: &'a T,
     pub kind: RuleKind,
+    /// The `topologyKey`.
+    pub key: &'a str,
     /// The label whose values are the domains.
     pub topology: NodeLabel,
     /// Whether that label is a near miss of one that Kubernetes sets, so that no node has it.
@@ -105,6 +107,17 @@ impl<T> PlacementRule<'_, T> {
 
     pub(crate) fn selects_own_pods(&self) -> bool {
         self.selects == SelectsOwnPods::Yes
+    }
+
+    /// Whether the scheduler must obey it, and it counts the pods that have it.
+    pub(crate) fn restricts_own_pods(&self) -> bool {
+        self.is_required
+            && match self.selects {
+                SelectsOwnPods::Yes => true,
+                SelectsOwnPods::No => false,
+                // A constraint is meant for its own pods. An anti-affinity to another label is about other pods.
+                SelectsOwnPods::Unknown => self.is_spread(),
+            }
     }
 
     /// Whether no two of the pods can share one of the rule's domains.
@@ -343,6 +356,7 @@ impl<'a, T: ObjectTree> SchedulingFields<'a, T> {
         let read_term = |written: &'a T, kind, is_required| PlacementRule {
             written,
             kind,
+            key: written.text("topologyKey"),
             topology: NodeLabel::from_key(written.text("topologyKey")),
             is_misspelt: intended_key(written.text("topologyKey")).is_some(),
             is_required,
@@ -363,10 +377,11 @@ impl<'a, T: ObjectTree> SchedulingFields<'a, T> {
         rules.extend(self.constraints.iter().map(|written| read_constraint(*written, pods)));
 
         // Without a key, the API server refuses the rule.
-        rules.retain(|rule| !rule.written.text("topologyKey").is_empty());
+        rules.retain(|rule| !rule.key.is_empty());
         rules.extend(self.implied.iter().map(|(key, strength)| PlacementRule {
             written: T::null(),
             kind: RuleKind::AntiAffinity,
+            key,
             topology: NodeLabel::from_key(key),
             is_misspelt: intended_key(key).is_some(),
             is_required: *strength == MemberSpread::Required,
@@ -451,6 +466,12 @@ impl<'a, T: ObjectTree> SchedulingFields<'a, T> {
     }
 }
 
+/// The rules that place the pods of a template in `namespace`.
+pub(crate) fn template_rules<'a, T: ObjectTree>(template: &'a T, namespace: Option<&str>) -> PlacementRules<'a, T> {
+    let pods = PodGroup::from_template(template.at("metadata.labels")).in_namespace(namespace);
+    SchedulingFields::from_pod(template.child("spec")).rules(&pods)
+}
+
 fn read_constraint<'a, T: ObjectTree>(written: &'a T, pods: &PodGroup<'_>) -> PlacementRule<'a, T> {
     let count = |key: &str| {
         let number = written.child(key).literal().parse::<u64>().unwrap_or(1);
@@ -463,6 +484,7 @@ fn read_constraint<'a, T: ObjectTree>(written: &'a T, pods: &PodGroup<'_>) -> Pl
             min_domains: count("minDomains"),
             counts_lost: written.text("nodeTaintsPolicy") != "Honor",
         },
+        key: written.text("topologyKey"),
         topology: NodeLabel::from_key(written.text("topologyKey")),
         is_misspelt: intended_key(written.text("topologyKey")).is_some(),
         is_required: written.text("whenUnsatisfiable") != "ScheduleAnyway",

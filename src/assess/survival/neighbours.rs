@@ -11,7 +11,9 @@ use crate::blueprint::raw::cluster_nodes::ObservedNode;
 use crate::blueprint::raw::pod_place::PodPlace;
 use crate::blueprint::{Blueprint, Service};
 use crate::document::Path;
-use crate::kubernetes::node_selection::{NodeSelection, REQUIRED};
+use crate::kubernetes::node_selection::NodeSelection;
+use crate::kubernetes::pod_group::PodGroup;
+use crate::kubernetes::scheduling::{RuleKind, SchedulingFields};
 use crate::kubernetes::selector::{NAMESPACE_NAME, selects_labels};
 use crate::kubernetes::tree::array_or_empty;
 use crate::path;
@@ -48,6 +50,8 @@ pub(super) struct PlacedWorkload {
     /// An extended resource that it requests, such as a GPU.
     pub device: Option<String>,
     labels: Value,
+    /// The terms and constraints that the scheduler must obey.
+    required_rules: Vec<(RuleKind, Value)>,
 }
 
 impl PlacedWorkload {
@@ -64,7 +68,14 @@ impl PlacedWorkload {
         let profile = PodProfile::new(blueprint, service, blueprint.primary());
         let request = ResourceRequest::for_service(service, blueprint.primary());
         let limits = rest.container.field("resources")["limits"].as_object();
+        let constraints = array_or_empty(rest.pod.field("topologySpreadConstraints"));
+        let scheduling =
+            SchedulingFields::from_parts(rest.pod.field("nodeSelector"), rest.pod.field("affinity"), constraints);
+        // `selected_by` applies the selectors, because they may select the pods of any workload.
+        let rules = scheduling.rules(&PodGroup::default()).0;
+        let required = rules.iter().filter(|rule| rule.is_required);
         Some(Self {
+            required_rules: required.map(|rule| (rule.kind, rule.written.clone())).collect(),
             name: service.name.clone(),
             places: profile.places.as_ref()?.pods.clone(),
             profile,
@@ -84,8 +95,9 @@ impl PlacedWorkload {
         path!["services", &self.name, "adopted", "pod", key]
     }
 
-    fn required_terms(&self, kind: &str) -> &[Value] {
-        array_or_empty(&self.pod.field("affinity")[kind][REQUIRED])
+    fn required_terms(&self, wanted: RuleKind) -> impl Iterator<Item = &Value> {
+        let terms = self.required_rules.iter().filter(move |(kind, _)| *kind == wanted);
+        terms.map(|(_, term)| term)
     }
 
     /// Whether Kubernetes may start a pod of it elsewhere.
@@ -148,7 +160,7 @@ impl PodNeighbours {
         }
         let mut repulsions: BTreeMap<String, Vec<PodRepulsion>> = BTreeMap::new();
         for owner in all.workloads.values() {
-            for term in owner.required_terms("podAntiAffinity") {
+            for term in owner.required_terms(RuleKind::AntiAffinity) {
                 let matches = all.selected_by(owner, term).into_iter();
                 for (own, other) in
                     matches.flat_map(|it| BTreeSet::from([(&owner.name, &it.name), (&it.name, &owner.name)]))
@@ -202,13 +214,12 @@ impl PodNeighbours {
         mut nodes: Vec<&'n ObservedNode>,
     ) -> (Vec<&'n ObservedNode>, Vec<PodLimit>) {
         let mut limits = Vec::new();
-        for term in own.required_terms("podAffinity") {
+        for term in own.required_terms(RuleKind::Affinity) {
             limits.extend(self.affinity_limit(own, term, lost, &mut nodes));
         }
         limits.extend(self.repulsion_limits(own, lost, &mut nodes));
-        let spreads = array_or_empty(own.pod.field("topologySpreadConstraints")).iter();
-        for spread in spreads.filter(|spread| spread["whenUnsatisfiable"] == "DoNotSchedule") {
-            limits.extend(self.spread_limit(own, spread, lost, &nodes));
+        for (kind, rule) in &own.required_rules {
+            limits.extend(self.spread_limit(own, *kind, rule, lost, &nodes));
         }
         if let Some(rule) = own
             .profile
@@ -308,10 +319,19 @@ impl PodNeighbours {
     fn spread_limit(
         &self,
         own: &PlacedWorkload,
+        kind: RuleKind,
         spread: &Value,
         lost: LostPlaces<'_>,
         nodes: &[&ObservedNode],
     ) -> Vec<PodLimit> {
+        let RuleKind::Spread {
+            max_skew,
+            min_domains,
+            counts_lost,
+        } = kind
+        else {
+            return Vec::new();
+        };
         let key = topology_key(spread);
         let selection = NodeSelection::from_pod(&own.pod.0);
         let group = self.selected_by(own, spread);
@@ -320,13 +340,13 @@ impl PodNeighbours {
         };
         let counted = self.nodes.values().filter(|node| {
             (spread["nodeAffinityPolicy"] == "Ignore" || node.is_selected(&selection))
-                && (spread["nodeTaintsPolicy"] != "Honor" || is_tolerated(node))
+                && (counts_lost || is_tolerated(node))
         });
         let counted: BTreeSet<&str> = counted.filter_map(|node| node.label(key)).collect();
         let open = node_domains(nodes, key);
         let pods = self.count_pods(&group, key, |pod| !lost.takes_pod(pod));
         let pods_in = |domain: &&str| pods.get(*domain).copied().unwrap_or(0);
-        let has_too_few = spread["minDomains"].as_u64() > Some(counted.len() as u64);
+        let has_too_few = min_domains as usize > counted.len().max(1);
         let floor = if has_too_few {
             Some(0)
         } else {
@@ -335,7 +355,7 @@ impl PodNeighbours {
         let Some(floor) = floor.filter(|_| !group.is_empty()) else {
             return Vec::new();
         };
-        let most = floor + spread["maxSkew"].as_u64().unwrap_or(1).min(10_000);
+        let most = floor + u64::from(max_skew);
         let room: u64 = open.iter().map(|domain| most.saturating_sub(pods_in(domain))).sum();
         let rivals = group
             .iter()

@@ -11,7 +11,9 @@ use super::workloads::restart_rating;
 use crate::blueprint::raw::volume_claims::{VolumeClaim, VolumeScope, own_claim_name};
 use crate::blueprint::{Blueprint, Region};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating};
-use crate::kubernetes::node_selection::{NodeLabel, NodeSelection, REQUIRED, ZONE, has_topology};
+use crate::kubernetes::cloudnative_instances::cluster_rules;
+use crate::kubernetes::node_selection::{NodeLabel, NodeSelection, ZONE};
+use crate::kubernetes::scheduling::{PodDomain, RuleKind, template_rules};
 use crate::kubernetes::tree::array_or_empty;
 
 /// The fields of a pod or a Cluster that restrict its nodes.
@@ -283,28 +285,58 @@ fn allows_zone(selection: &NodeSelection<'_>, zone: &str) -> bool {
 
 /// How many of `pods` the rules of an object allow in one zone.
 fn zone_limit(object: &Value, pods: usize, zones: usize) -> usize {
-    let spec = scheduling_spec(object);
-    let affinity = &spec["affinity"];
-    let operator_separates = affinity["podAntiAffinityType"] == "required"
-        && affinity["enablePodAntiAffinity"] != false
-        && has_topology(affinity, ZONE);
-    let terms = array_or_empty(&affinity["podAntiAffinity"][REQUIRED]);
-    if operator_separates || terms.iter().any(|term| has_topology(term, ZONE)) {
-        return 1;
-    }
-
-    let mut limit = pods;
-    for constraint in array_or_empty(&spec["topologySpreadConstraints"]) {
-        if has_topology(constraint, ZONE) && constraint["whenUnsatisfiable"] == "DoNotSchedule" {
-            let skew = constraint["maxSkew"].as_u64().unwrap_or(1) as usize;
+    let rules = match pod_template(object) {
+        Some(template) => template_rules(template, object["metadata"]["namespace"].as_str()),
+        None => cluster_rules(object),
+    };
+    let of_zones = rules.0.iter().filter(|rule| rule.domain() == Some(PodDomain::Zone));
+    let limits = of_zones
+        .filter(|rule| rule.restricts_own_pods())
+        .map(|rule| match rule.kind {
+            RuleKind::Affinity => pods,
+            RuleKind::AntiAffinity => 1,
             // hagen chooses `minDomains` so that the emptiest zone counts as 0.
-            let emptiest = if constraint["minDomains"].is_null() {
-                pods.saturating_sub(skew) / zones.max(1)
-            } else {
-                0
-            };
-            limit = limit.min(emptiest + skew);
+            RuleKind::Spread {
+                max_skew, min_domains, ..
+            } if min_domains > 1 => max_skew as usize,
+            RuleKind::Spread { max_skew, .. } => {
+                pods.saturating_sub(max_skew as usize) / zones.max(1) + max_skew as usize
+            }
+        });
+    limits.fold(pods, usize::min)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::zone_limit;
+    use crate::kubernetes::node_selection::{REQUIRED, ZONE};
+
+    #[test]
+    fn only_a_rule_that_selects_the_pods_limits_them() {
+        for (selected, limit) in [("db", 1), ("other", 3)] {
+            let terms = json!({REQUIRED: [{"topologyKey": ZONE, "labelSelector": {"matchLabels": {"app": selected}}}]});
+            let labels = json!({"labels": {"app": "db"}});
+            let pod = json!({"metadata": labels, "spec": {"affinity": {"podAntiAffinity": terms}}});
+            assert_eq!(
+                zone_limit(&json!({"spec": {"template": pod}}), 3, 3),
+                limit,
+                "{selected}"
+            );
+
+            let term = json!({"topologyKey": ZONE, "labelSelector": {"matchLabels": {"cnpg.io/cluster": selected}}});
+            let spec = json!({"affinity": {"additionalPodAntiAffinity": {REQUIRED: [term]}}});
+            let cluster = json!({"kind": "Cluster", "metadata": {"name": "db"}, "spec": spec});
+            assert_eq!(zone_limit(&cluster, 3, 3), limit, "{selected}");
         }
     }
-    limit
+
+    #[test]
+    fn an_anti_affinity_to_a_label_that_the_operator_does_not_set_limits_no_instance() {
+        let term = json!({"topologyKey": ZONE, "labelSelector": {"matchLabels": {"app": "other"}}});
+        let spec = json!({"affinity": {"additionalPodAntiAffinity": {REQUIRED: [term]}}});
+        let cluster = json!({"kind": "Cluster", "metadata": {"name": "db"}, "spec": spec});
+        assert_eq!(zone_limit(&cluster, 3, 3), 3);
+    }
 }

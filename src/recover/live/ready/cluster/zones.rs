@@ -7,9 +7,9 @@ use serde_json::Value;
 use super::super::placement::{has_condition, may_run_on, node_label};
 use super::super::result::{ReadyResult, ReadyState, ReadyTopic};
 use super::check::{ClusterCheck, access_advice, name_list};
-use super::workloads::ExpectedPods;
-use crate::kubernetes::node_selection::{HOSTNAME, NodeSelection, REQUIRED, ZONE};
-use crate::kubernetes::selector::selects_labels;
+use super::workloads::{ExpectedPods, RequiredSeparation};
+use crate::kubernetes::node_selection::{HOSTNAME, NodeSelection, ZONE};
+use crate::kubernetes::scheduling::RuleKind;
 use crate::kubernetes::tree::ObjectTree;
 
 const TOPIC: ReadyTopic = ReadyTopic::Zone;
@@ -144,51 +144,39 @@ fn check_workload(workload: &ExpectedPods, all: &[ExpectedPods], nodes: &[Value]
         return Some(TOPIC.problem(&workload.name, seen, fix));
     }
 
-    for term in exclusions(workload) {
-        // Pods that all have a term and match it exclude each other, even across StatefulSets.
-        let rivals = Vec::from_iter(all.iter().filter(|other| exclusions(other).any(|own| own == term)));
-        let needed = rivals.iter().map(|rival| rival.replicas).sum();
-        if let Some(fault) = check_domains(&workload.name, term, needed, &rivals, nodes) {
-            return Some(fault);
+    let mut separations = workload.separations.iter();
+    separations.find_map(|rule| match rule.kind {
+        RuleKind::Affinity => None,
+        RuleKind::AntiAffinity => {
+            let rivals = rivals(workload, rule, all);
+            let needed = rivals.iter().map(|rival| rival.replicas).sum();
+            check_domains(&workload.name, &rule.key, needed, &rivals, nodes)
         }
+        RuleKind::Spread {
+            max_skew, min_domains, ..
+        } => {
+            // Below `minDomains`, a domain takes only `maxSkew` pods. So 2 pods with `minDomains: 3` and `maxSkew: 1`
+            // need 2 domains.
+            let needed = workload.replicas.div_ceil(max_skew.into()).min(min_domains.into());
+            check_domains(&workload.name, &rule.key, needed, &[workload], nodes)
+        }
+    })
+}
+
+/// Pods that all have an anti-affinity term and match it exclude each other, even across StatefulSets.
+fn rivals<'a>(workload: &'a ExpectedPods, rule: &RequiredSeparation, all: &'a [ExpectedPods]) -> Vec<&'a ExpectedPods> {
+    if rule.written.is_null() {
+        return vec![workload];
     }
-
-    let spreads = workload.pod["topologySpreadConstraints"].items().iter();
-    spreads
-        .filter(|spread| spread["whenUnsatisfiable"] == "DoNotSchedule")
-        .find_map(|spread| {
-            check_domains(
-                &workload.name,
-                spread,
-                fewest_domains(workload, spread),
-                &[workload],
-                nodes,
-            )
-        })
+    let has_term = |other: &&ExpectedPods| {
+        let mut separations = other.separations.iter();
+        separations.any(|own| own.kind == rule.kind && own.written == rule.written)
+    };
+    all.iter().filter(has_term).collect()
 }
 
-/// The required anti-affinity terms that keep a workload's own pods apart.
-fn exclusions(workload: &ExpectedPods) -> impl Iterator<Item = &Value> {
-    let terms = workload.pod["affinity"]["podAntiAffinity"][REQUIRED].items().iter();
-    terms.filter(|term| selects_labels(&term["labelSelector"], &workload.labels))
-}
-
-/// Below `minDomains`, a domain takes only `maxSkew` pods. So 2 pods with `minDomains: 3` and `maxSkew: 1` need 2.
-fn fewest_domains(workload: &ExpectedPods, spread: &Value) -> u64 {
-    let skew = spread["maxSkew"].as_u64().unwrap_or(1).max(1);
-    let min_domains = spread["minDomains"].as_u64().unwrap_or(1);
-    workload.replicas.div_ceil(skew).min(min_domains)
-}
-
-/// Whether the nodes that the pods may use have `needed` different values of the rule's `topologyKey`.
-fn check_domains(
-    name: &str,
-    rule: &Value,
-    needed: u64,
-    pods: &[&ExpectedPods],
-    nodes: &[Value],
-) -> Option<ReadyResult> {
-    let key = rule.text("topologyKey");
+/// Whether the nodes that the pods may use have `needed` different values of the label `key`.
+fn check_domains(name: &str, key: &str, needed: u64, pods: &[&ExpectedPods], nodes: &[Value]) -> Option<ReadyResult> {
     let usable = nodes
         .iter()
         .filter(|node| pods.iter().any(|it| may_run_on(&it.pod, node)));
