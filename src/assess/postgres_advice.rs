@@ -11,8 +11,9 @@ use crate::blueprint::{Blueprint, ItemRef, Service};
 use crate::document::Path;
 use crate::knowledge::engines::{EngineFamily, KnownEngine};
 use crate::knowledge::image::image_program;
+use crate::knowledge::image_versions::postgres_major;
 use crate::knowledge::keys::has_word;
-use crate::knowledge::migration_sources::{image_version, migration_obstacle};
+use crate::knowledge::migration_sources::migration_obstacle;
 use crate::path;
 use crate::plan::pod_volumes::pod_volumes;
 use crate::plan::targets::{Item, ObjectiveKind, target_in_region};
@@ -107,7 +108,7 @@ impl DeclaredPostgres<'_> {
         let mut variables = self.writer().into_iter().flat_map(|writer| &writer.spec.env);
         let libraries = variables.find(|(name, _)| name.as_str().ends_with("SHARED_PRELOAD_LIBRARIES"));
         let libraries = libraries.map_or("", |(_, value)| value.0.as_str());
-        migration_obstacle(&format!("{engine} {image} {libraries}"), image_version(image))
+        migration_obstacle(&format!("{engine} {image} {libraries}"), postgres_major(image))
     }
 
     fn count_instances(&self) -> u32 {

@@ -1,7 +1,7 @@
 //! The default images: those that their projects publish, from the table of versions.
 
 use super::cloudnative;
-use crate::knowledge::image::ImageName;
+use crate::knowledge::image_versions::postgres_major;
 
 const TABLE: &str = include_str!("../plan/versions.tsv");
 const IMAGE_COLUMN: usize = 7;
@@ -42,8 +42,6 @@ fn listed_images() -> impl Iterator<Item = (&'static str, &'static str)> {
 
 /// Whether hagen itself chooses or advises this image.
 pub(crate) fn is_recommended(image: &str) -> bool {
-    let current = ImageName::parse(image)
-        .postgres_major()
-        .and_then(cloudnative::current_image);
+    let current = postgres_major(image).and_then(cloudnative::current_image);
     current.as_deref() == Some(image) || listed_images().any(|(_, listed)| listed == image)
 }

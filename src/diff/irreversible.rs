@@ -11,7 +11,7 @@ use crate::document::url::UrlParts;
 use crate::knowledge::database_names::database_names;
 use crate::knowledge::engines::KnownEngine;
 use crate::knowledge::hosts::find_hosts;
-use crate::knowledge::image::ImageName;
+use crate::knowledge::image_versions::{major_change, tag_numbers};
 use crate::knowledge::keys::{names_location, selects_store};
 use crate::render::{ArtifactKind, ArtifactSet};
 
@@ -55,14 +55,38 @@ fn rate_major_versions(difference: &mut Difference) {
     let mut restart = None;
     let changes = difference.changes.iter_mut();
     for change in changes.filter(|change| is_routine(change) && !is_database_tool(change)) {
-        if let Some(versions) = MajorVersions::from_change(&difference.kind, change) {
-            let known = std::mem::replace(&mut change.graded, versions.rating());
+        if let Some(rating) = rate_major_version(&difference.kind, change) {
+            let known = std::mem::replace(&mut change.graded, rating);
             if known.risk == Risk::BriefOutage {
                 restart = Some(Change::of_pod_template(known));
             }
         }
     }
     difference.changes.extend(restart);
+}
+
+/// The engine's version comes first. The tag may be that of an extension or of a distribution, as in `spilo-17:4.0`,
+/// whose major versions need a review as well.
+fn rate_major_version(subject: &SubjectKind, change: &Change) -> Option<RiskRating> {
+    let (before, after) = changed_images(change)?;
+    let versions = match major_change(before, after) {
+        Some(of_engine) => format!("{} to {}", of_engine.before, of_engine.after),
+        None => {
+            let of_tags = TagMajors::from_change(subject, change)?;
+            format!("{} to {}", of_tags.deployed, of_tags.rendered)
+        }
+    };
+    let doubt = "hagen cannot tell whether its data and clients are compatible";
+    Some(RiskRating::unrated(format!(
+        "the image goes from major version {versions}; {doubt}"
+    )))
+}
+
+/// The deployed and the rendered image, if a change is one of an image.
+fn changed_images(change: &Change) -> Option<(&str, &str)> {
+    let before = change.before.as_ref()?.as_str()?;
+    let after = change.after.as_ref()?.as_str()?;
+    change.at.ends_with(".image").then_some((before, after))
 }
 
 /// A new image of a store's members already costs a brief outage.
@@ -79,49 +103,30 @@ fn is_database_tool(change: &Change) -> bool {
 }
 
 /// A tag with one number, such as `api:41`, is a version only for a store.
-fn major_version(image: &str, is_store: bool) -> Option<u32> {
-    let version = ImageName::parse(image)
-        .tag
-        .trim_start_matches('v')
-        .split(['-', '_'])
-        .next()?;
-    let major = version
-        .split_once('.')
-        .map(|(major, _)| major)
-        .or(is_store.then_some(version))?;
-    major.parse().ok().filter(|major| *major <= MAX_MAJOR_VERSION)
+fn tag_major(image: &str, is_store: bool) -> Option<u32> {
+    let numbers = tag_numbers(image);
+    let major = numbers.first().filter(|_| is_store || numbers.len() > 1)?;
+    Some(*major).filter(|major| *major <= MAX_MAJOR_VERSION)
 }
 
-/// The major versions of an image, where they differ.
-struct MajorVersions {
+/// The major versions in the tags of an image, where they differ.
+struct TagMajors {
     deployed: u32,
     rendered: u32,
     is_store: bool,
 }
 
-impl MajorVersions {
+impl TagMajors {
     fn from_change(subject: &SubjectKind, change: &Change) -> Option<Self> {
-        let before = change
-            .before
-            .as_ref()?
-            .as_str()
-            .filter(|_| change.at.ends_with(".image"))?;
+        let (before, after) = changed_images(change)?;
         let is_store = subject.object_kind() == "StatefulSet" || KnownEngine::from_image(before).is_some();
-        let deployed = major_version(before, is_store)?;
-        let rendered = major_version(change.after.as_ref()?.as_str()?, is_store)?;
+        let deployed = tag_major(before, is_store)?;
+        let rendered = tag_major(after, is_store)?;
         (deployed != rendered).then_some(Self {
             deployed,
             rendered,
             is_store,
         })
-    }
-
-    fn rating(&self) -> RiskRating {
-        let doubt = "hagen cannot tell whether its data and clients are compatible";
-        RiskRating::unrated(format!(
-            "the image goes from major version {} to {}; {doubt}",
-            self.deployed, self.rendered
-        ))
     }
 }
 
@@ -132,7 +137,7 @@ impl Comparison {
     pub(crate) fn keep_newer_images(&mut self) {
         for Difference { kind, changes, .. } in &mut self.differences {
             for change in changes.iter_mut().filter(|change| !change.graded.is_rated()) {
-                let Some(versions) = MajorVersions::from_change(kind, change) else {
+                let Some(versions) = TagMajors::from_change(kind, change) else {
                     continue;
                 };
                 if !versions.is_store && versions.deployed > versions.rendered {

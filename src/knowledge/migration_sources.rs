@@ -1,7 +1,5 @@
 //! The PostgreSQL servers whose image or settings rule out a migration. `import` and `assess` must agree on them.
 
-use super::image::{ImageName, image_program};
-
 const OLDEST_SOURCE: u32 = 10;
 
 /// The reason against a migration, as a clause. `software` is the image, and the extensions that settings name.
@@ -23,14 +21,4 @@ pub(crate) fn migration_obstacle(software: &str, version: Option<u32>) -> Option
 pub(crate) fn major_version(text: &str) -> Option<u32> {
     let digits = text.split(|c: char| !c.is_ascii_digit()).next()?;
     digits.parse().ok().filter(|major| (9..30).contains(major))
-}
-
-/// Reads `postgres:16.4`, `pgvector:0.8.0-pg16` and `spilo-16:3.2-p1`.
-pub(crate) fn image_version(image: &str) -> Option<u32> {
-    let tag = ImageName::parse(image).tag;
-    let marked = tag.split('-').filter_map(|word| word.strip_prefix("pg"));
-    marked
-        .chain(image_program(image).split('-'))
-        .chain([tag])
-        .find_map(major_version)
 }

@@ -296,3 +296,22 @@ fn a_comment_does_not_quote_runbooks() {
         .prints(".md`")
         .lacks("<details>");
 }
+
+#[test]
+fn another_major_version_of_postgresql_is_stopped_wherever_the_image_shows_it() {
+    let blueprint = include_str!("../../examples/guides/change/blueprint.yaml");
+    let overlay = |image: &str| format!("postgres: {{main: {{image: 'registry.example.com/{image}'}}}}");
+    for (old, new, status) in [
+        ("spilo-17:4.0-p2", "spilo-17:4.0-p3", 0),
+        ("spilo-17:4.0-p2", "spilo-16:4.0-p2", 1),
+        ("spilo-17:3.3-p2", "spilo-17:4.0-p2", 1),
+        ("timescaledb-ha:pg17.2-ts2.17", "timescaledb-ha:pg16.6-ts2.17", 1),
+        ("postgres-patroni:17.2", "postgres-patroni:16.4", 1),
+    ] {
+        let shell = Shell::with_overlay(blueprint, &overlay(old)).render();
+        shell.edit("o.yaml", old, new);
+        shell
+            .run("diff b.yaml o.yaml --against out --max-risk brief-outage")
+            .exits(status);
+    }
+}

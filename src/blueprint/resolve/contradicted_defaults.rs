@@ -4,7 +4,7 @@
 use crate::blueprint::{Blueprint, Postgres, Region, Service, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
-use crate::knowledge::image::ImageName;
+use crate::knowledge::image_versions::suggested_postgres_major;
 use crate::path;
 
 pub(super) fn find_contradicted_defaults(blueprint: &Blueprint) -> Vec<Diagnostic> {
@@ -95,15 +95,12 @@ fn check_grpc_route(blueprint: &Blueprint, service: &Service) -> Option<Diagnost
 
 /// The tag of a self-built image can mean anything, so even a contradicted written `version` is only a warning.
 fn check_version(cluster: &Postgres) -> Option<Diagnostic> {
-    let image = ImageName::parse(cluster.spec.image.as_ref()?.as_str());
+    let image = cluster.spec.image.as_ref()?.as_str();
     let version = cluster.spec.version();
-    let major = image.postgres_major().filter(|major| *major != version)?;
+    let major = suggested_postgres_major(image).filter(|major| *major != version)?;
 
     let at = path!["postgres", cluster.name, "image"];
-    let title = format!(
-        "the tag `{}` suggests PostgreSQL {major}, but `version` is {version}",
-        image.tag
-    );
+    let title = format!("the image suggests PostgreSQL {major}, but `version` is {version}");
     let problem = if cluster.spec.version.is_some() {
         Diagnostic::warning("BP720", Place::Value(at), title).rests_on(path!["postgres", cluster.name, "version"])
     } else {

@@ -5,7 +5,8 @@ use super::datastores::image_fix;
 use crate::blueprint::{Redis, names, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
-use crate::knowledge::image::{ImageName, image_program};
+use crate::knowledge::image::image_program;
+use crate::knowledge::image_versions::tag_numbers;
 use crate::path;
 
 /// Files that hagen or its scripts create in the configuration directory of a node or sentinel.
@@ -403,13 +404,10 @@ impl Resolver<'_> {
 
 /// The major version that the tag of an image begins with: 7 of `registry/redis:7.2.5@sha256:…`.
 fn major_version(image: &str) -> Option<u32> {
-    let tag = ImageName::parse(image).tag;
     // Another image's tag is a version of its own, and so is a 1.x: Redis Cluster came with 3.
     let of_redis = matches!(image_program(image), "redis" | "valkey");
-    tag.trim_start_matches('v')
-        .split(['.', '-'])
-        .next()?
-        .parse()
-        .ok()
+    tag_numbers(image)
+        .first()
+        .copied()
         .filter(|major| of_redis && *major >= 2)
 }

@@ -33,7 +33,6 @@ mod roles;
 mod settings;
 pub(crate) mod sides;
 pub(crate) mod value_paths;
-mod versions;
 
 use std::collections::BTreeSet;
 

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::subject::{ChangedField, StorePart, image_version, pod_template, string_at};
+use super::subject::{ChangedField, StorePart, pod_template, string_at};
 use crate::blueprint::fence;
 use crate::diff::content::patroni::MAJOR_UPGRADE;
 use crate::diff::content::settings::{changed_passphrase, other_database};
 use crate::diff::{Risk, RiskRating};
-use crate::knowledge::image::ImageName;
+use crate::knowledge::image::image_program;
+use crate::knowledge::image_versions::{suggested_postgres_major, tag_numbers};
 use crate::knowledge::redis_files::find_fork_conflict;
 use crate::kubernetes::tree::array_or_empty;
 
@@ -139,7 +140,7 @@ fn rate_unreadable_files(field: &ChangedField<'_>) -> Option<RiskRating> {
     }
 
     if changes_postgres_major(field) {
-        let why = "the tag suggests another major version of PostgreSQL, with which a member refuses to start";
+        let why = "the image suggests another major version of PostgreSQL, with which a member refuses to start";
         return Some(RiskRating::new(Risk::Outage, why).by(MAJOR_UPGRADE));
     }
 
@@ -150,25 +151,22 @@ fn rate_unreadable_files(field: &ChangedField<'_>) -> Option<RiskRating> {
 }
 
 fn changes_postgres_major(field: &ChangedField<'_>) -> bool {
-    let [old, new] = [field.before, field.after].map(|image| ImageName::parse(image.as_str()?).postgres_major());
+    let [old, new] = [field.before, field.after].map(|image| suggested_postgres_major(image.as_str()?));
     field.item_of("containers") == Some("patroni") && old.zip(new).is_some_and(|(old, new)| old != new)
 }
 
 /// PostgreSQL is left out, because its minor versions share one file format.
 fn is_downgrade(field: &ChangedField<'_>) -> bool {
+    let Some((before, after)) = field.before.as_str().zip(field.after.as_str()) else {
+        return false;
+    };
+    let mut numbers = tag_numbers(before).into_iter().zip(tag_numbers(after)).take(2);
+    // The same image may come from another registry.
     matches!(field.subject.part, Some(StorePart::Redis | StorePart::Etcd))
-        && image_version(field.before)
-            .zip(image_version(field.after))
-            .is_some_and(|((from, old), (to, new))| {
-                // The same image may come from another registry.
-                from.rsplit('/').next() == to.rsplit('/').next()
-                    && new
-                        .iter()
-                        .zip(&old)
-                        .take(2)
-                        .find(|(new, old)| new != old)
-                        .is_some_and(|(new, old)| new < old)
-            })
+        && image_program(before) == image_program(after)
+        && numbers
+            .find(|(old, new)| old != new)
+            .is_some_and(|(old, new)| new < old)
 }
 
 fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> Option<RiskRating> {

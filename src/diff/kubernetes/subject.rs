@@ -5,7 +5,6 @@ use serde_json::Value;
 use crate::blueprint::names::{ADOPTED, COMPONENT, SETTINGS_LABELS};
 use crate::blueprint::redis_topology::runs_standalone_server;
 use crate::diff::{RiskRating, Step};
-use crate::knowledge::image::ImageName;
 use crate::kubernetes::kinds::group_and_kind;
 use crate::kubernetes::tree::array_or_empty;
 
@@ -199,15 +198,4 @@ pub(super) fn is_from_hagen(object: &Value) -> bool {
 /// Whether a controller made the object.
 pub(super) fn has_owner(object: &Value) -> bool {
     !array_or_empty(&object["metadata"]["ownerReferences"]).is_empty()
-}
-
-/// The repository of an image, and the numbers with which its tag starts.
-pub(super) fn image_version(image: &Value) -> Option<(&str, Vec<u32>)> {
-    let ImageName { repository, tag, .. } = ImageName::parse(image.as_str()?);
-    let version = tag
-        .trim_start_matches('v')
-        .split(|c: char| !c.is_ascii_digit() && c != '.')
-        .next()?;
-    let numbers: Vec<u32> = version.split('.').map_while(|number| number.parse().ok()).collect();
-    (!numbers.is_empty()).then_some((repository, numbers))
 }

@@ -10,7 +10,8 @@ use crate::import::stores::charts::server::StoreServer;
 use crate::import::strip_defaults::JsonFields;
 use crate::knowledge::hosts::{connection_names, local_service};
 use crate::knowledge::image::image_program;
-use crate::knowledge::migration_sources::{image_version, major_version, migration_obstacle};
+use crate::knowledge::image_versions::postgres_major;
+use crate::knowledge::migration_sources::{major_version, migration_obstacle};
 use crate::knowledge::setting::SettingName;
 use crate::kubernetes::requests::quantity;
 use crate::kubernetes::tree::ObjectTree;
@@ -155,7 +156,7 @@ impl SourceServer {
         let image = pod.main.image();
         let libraries = pod.variable(&["SHARED_PRELOAD_LIBRARIES"]).unwrap_or_default();
         self.software = format!("{image} {libraries}");
-        self.version = image_version(image);
+        self.version = postgres_major(image);
         let volumes = pod.data_volumes();
         let sizes = volumes.iter().map(|it| it.claim.at("spec.resources.requests.storage"));
         self.gibibytes = sizes.filter_map(to_gibibytes).max();

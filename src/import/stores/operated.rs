@@ -21,7 +21,7 @@ use crate::blueprint::units::Duration;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::places::{cluster_zones, count_hosts_by_zone, describe_claim, is_place_name, is_ready, pod_place};
-use crate::knowledge::image::ImageName;
+use crate::knowledge::image_versions::postgres_major;
 use crate::kubernetes::cloudnative_instances::listed_hosts;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::Kind;
@@ -114,7 +114,7 @@ fn read_postgres_major(object: &Value) -> Option<u32> {
         "spec.imageCatalogRef.major",
     ];
     let stated = PATHS.iter().find_map(|path| object.at(path).literal().parse().ok());
-    stated.or_else(|| ImageName::parse(object.text("spec.imageName")).postgres_major())
+    stated.or_else(|| postgres_major(object.text("spec.imageName")))
 }
 
 /// Zalando's operator sets no owner on its StatefulSet and its CronJob.

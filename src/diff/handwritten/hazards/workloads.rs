@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::diff::handwritten::fields::ObjectHazard;
 use crate::diff::handwritten::pods::{PersistentServer, mounted_claims, read_lasting_pod};
-use crate::diff::handwritten::versions::{MajorChange, major_change};
 use crate::diff::{Risk, RiskRating};
+use crate::knowledge::image_versions::{MajorChange, major_change};
 use crate::knowledge::redis_files::find_fork_conflict;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::containers::WorkloadPod;

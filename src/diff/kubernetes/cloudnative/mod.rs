@@ -9,10 +9,11 @@ use std::cmp::Ordering;
 
 use serde_json::Value;
 
-use super::subject::{ChangedField, image_version, is_from_hagen};
+use super::subject::{ChangedField, is_from_hagen};
 use super::{backups, containers, protection, workloads};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating, content};
 use crate::knowledge::image::ImageName;
+use crate::knowledge::image_versions::postgres_major;
 use crate::kubernetes::tree::{ObjectTree, array_or_empty};
 use archives::{ClusterArchive, keeps_archive, starts_later_generation};
 
@@ -268,8 +269,7 @@ fn major_version(cluster: &Value) -> Option<u64> {
     if let Some(major) = cluster.at("spec.imageCatalogRef.major").as_u64() {
         return Some(major);
     }
-    let (_, numbers) = image_version(cluster.at("spec.imageName"))?;
-    numbers.first().copied().map(u64::from)
+    postgres_major(cluster.text("spec.imageName")).map(u64::from)
 }
 
 /// The name of the catalog, or that of the image without its registry, such as `postgis`.

@@ -19,7 +19,8 @@ use crate::import::stores::object_store::locate_endpoint;
 use crate::import::workload::ImportedWorkload;
 use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::engines::{EngineFamily, lists_word};
-use crate::knowledge::image::{ImageName, image_program};
+use crate::knowledge::image::image_program;
+use crate::knowledge::image_versions::postgres_major;
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::backup_clues::BackupClues;
 use crate::kubernetes::service_hosts::service_behind;
@@ -115,7 +116,7 @@ fn is_backup_claim(name: &str) -> bool {
 /// The tag of any other image may be the version of something other than PostgreSQL.
 fn postgres_image_major(image: &str) -> Option<u32> {
     let is_postgres = lists_word("postgres postgresql postgis pgvector timescaledb", image_program(image));
-    ImageName::parse(image).postgres_major().filter(|_| is_postgres)
+    postgres_major(image).filter(|_| is_postgres)
 }
 
 /// Whether a container that runs all the time may make backups on a schedule of its own.

@@ -3,6 +3,7 @@
 use super::ServerPod;
 use crate::knowledge::engines::{EngineFamily, KnownLayout};
 use crate::knowledge::image::ImageName;
+use crate::knowledge::image_versions::release_numbers;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::containers::is_within;
 use crate::scan::redis_values::is_literal;
@@ -17,12 +18,6 @@ pub(crate) struct DataPlace<'a> {
     pub mount_path: Option<&'static str>,
     /// The reason why the data may outlive the pod all the same.
     pub doubt: Option<&'static str>,
-}
-
-/// Reads `17.6`, `17-3.5` or `0.8.0-pg17`.
-fn major_version(tag: &str) -> Option<u32> {
-    let version = tag.rsplit("pg").next()?;
-    version.split(['.', '-']).next()?.parse().ok()
 }
 
 /// The owner and the name of an image, or only the name of one from Docker's library.
@@ -40,13 +35,17 @@ fn short_name(repository: &str) -> String {
 }
 
 impl<'a, T: ObjectTree> ServerPod<'a, T> {
+    fn major_version(&self) -> Option<u32> {
+        release_numbers(self.engine, self.main.image()).first().copied()
+    }
+
     /// `None` for an unknown image or version, and if a command or a configuration may move the data.
     fn image_layout(&self) -> Option<&'static KnownLayout> {
         let main = &self.main;
         let image = ImageName::parse(main.image());
         // The next pull of a tag without a version brings the newest one.
         let is_newest = !image.has_digest && matches!(image.tag, "" | "latest" | "alpine");
-        let version = major_version(image.tag).or(is_newest.then_some(u32::MAX));
+        let version = self.major_version().or(is_newest.then_some(u32::MAX));
         let name = short_name(image.repository);
         let layout = self
             .engine
@@ -131,7 +130,7 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         let configured = self.redis_directory();
         let layout = self.image_layout();
         let default = layout.filter(|_| !self.may_move_by_variable());
-        let version = major_version(ImageName::parse(main.image()).tag);
+        let version = self.major_version();
         let stated = configured
             .as_deref()
             .or(self.variable(&["DATA_DIR"]))
