@@ -122,17 +122,17 @@ impl<'a> WalArchive<'a> {
     }
 
     /// A restore without a guide: the on-call engineer starts it, and checks its result.
-    pub(crate) fn restore_time(&self, newest_is_bad: bool) -> Derivation {
-        self.data_time(newest_is_bad)
+    pub(crate) fn restore_time(&self, is_newest_backup_unusable: bool) -> Derivation {
+        self.data_time(is_newest_backup_unusable)
             .then(RESTORE_FINISH.to_term(self.blueprint, &self.item))
     }
 
     /// The machine's part of a restore. If the newest full backup is bad, the on-call engineer finds that out by
     /// copying it, and takes the one before.
-    pub(crate) fn data_time(&self, newest_is_bad: bool) -> Derivation {
+    pub(crate) fn data_time(&self, is_newest_backup_unusable: bool) -> Derivation {
         let mut derived = Derivation::from(self.copy_step("the backup is copied"));
         let mut period = self.base_interval.millis();
-        if newest_is_bad {
+        if is_newest_backup_unusable {
             derived = derived.then(self.copy_step("the previous backup is copied"));
             period += self.full_interval.millis();
         }
@@ -140,7 +140,7 @@ impl<'a> WalArchive<'a> {
         derived = derived.then(self.fetch_step(period)).then(self.replay_step(period));
 
         let measured = RESTORE.to_term(self.blueprint, &self.item);
-        if measured.time.bound == Bound::Known && !newest_is_bad {
+        if measured.time.bound == Bound::Known && !is_newest_backup_unusable {
             measured.replacing(derived.time).into()
         } else {
             derived

@@ -53,14 +53,22 @@ pub(crate) fn work_time(blueprint: &Blueprint, cluster: &Postgres, work: Restore
 }
 
 /// The restore of a cluster as its runbook or plan does it.
-pub(crate) fn guided_time(blueprint: &Blueprint, cluster: &Postgres, newest_is_bad: bool) -> Option<Derivation> {
-    let by_hand = restore_time(blueprint, cluster, newest_is_bad)?;
+pub(crate) fn guided_time(
+    blueprint: &Blueprint,
+    cluster: &Postgres,
+    is_newest_backup_unusable: bool,
+) -> Option<Derivation> {
+    let by_hand = restore_time(blueprint, cluster, is_newest_backup_unusable)?;
     if !cluster.on_kubernetes() {
         return Some(by_hand);
     }
     let guided = describe_restore(blueprint, cluster);
     if !is_replaceable(blueprint, cluster) {
-        return Some(guided.proof_time(newest_is_bad).then(by_hand));
+        return Some(guided.proof_time(is_newest_backup_unusable).then(by_hand));
     }
-    Some(guided.total_time(newest_is_bad).requiring(undersized_volume(cluster)))
+    Some(
+        guided
+            .total_time(is_newest_backup_unusable)
+            .requiring(undersized_volume(cluster)),
+    )
 }

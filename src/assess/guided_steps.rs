@@ -107,8 +107,9 @@ impl<'a> GuidedRestore<'a> {
         (0..count).fold(pod_start_time(2 * count), |sum, _| sum.then(self.copy_time.clone()))
     }
 
-    /// The time of one step, as measured or derived.
-    pub(super) fn work_time(&self, work: RestoreWork, newest_is_bad: bool) -> Derivation {
+    /// The time of one step, as measured or derived. If the newest backup is unusable, the restore starts from the one
+    /// before it, and no measurement applies.
+    pub(super) fn work_time(&self, work: RestoreWork, is_newest_backup_unusable: bool) -> Derivation {
         let key = format!("{}{}{}", constants::STEP, work.id(), self.step_suffix);
         let (what, fixed) = self.fixed_part(work);
         let mut term = fixed.to_term(work.id(), what);
@@ -118,10 +119,14 @@ impl<'a> GuidedRestore<'a> {
         if matches!(work, RestoreWork::Copy | RestoreWork::Replace)
             && let Some(archive) = &self.archive
         {
-            derived = derived.then(archive.data_time(newest_is_bad).requiring(self.doubts.clone()));
+            derived = derived.then(
+                archive
+                    .data_time(is_newest_backup_unusable)
+                    .requiring(self.doubts.clone()),
+            );
         }
 
-        match constants::find_override(self.blueprint, &key).filter(|_| !newest_is_bad) {
+        match constants::find_override(self.blueprint, &key).filter(|_| !is_newest_backup_unusable) {
             Some((time, input)) => Term {
                 inputs: vec![input],
                 ..Term::new(work.id(), what, time, "X-PG-4")
@@ -132,30 +137,30 @@ impl<'a> GuidedRestore<'a> {
         }
     }
 
-    pub(super) fn proof_time(&self, newest_is_bad: bool) -> Derivation {
-        let time = |work| self.work_time(work, newest_is_bad);
+    pub(super) fn proof_time(&self, is_newest_backup_unusable: bool) -> Derivation {
+        let time = |work| self.work_time(work, is_newest_backup_unusable);
         time(RestoreWork::Look)
             .then(time(RestoreWork::Flush))
             .then(time(RestoreWork::Copy))
     }
 
     /// The proof and the replacement. The on-call engineer removes the cause while the database is replaced.
-    pub(crate) fn total_time(&self, newest_is_bad: bool) -> Derivation {
-        let time = |work| self.work_time(work, newest_is_bad);
-        let mut machine = time(RestoreWork::Stop)
+    pub(crate) fn total_time(&self, is_newest_backup_unusable: bool) -> Derivation {
+        let time = |work| self.work_time(work, is_newest_backup_unusable);
+        let mut automated_work = time(RestoreWork::Stop)
             .then(time(RestoreWork::Seal))
             .then(time(RestoreWork::Keep))
             .then(time(RestoreWork::Replace));
         if self.needs_standby {
-            machine = machine.then(time(RestoreWork::Settle));
+            automated_work = automated_work.then(time(RestoreWork::Settle));
         }
-        let people = RESTORE_FINISH
+        let manual_work = RESTORE_FINISH
             .to_term(self.blueprint, &self.item)
             .with_description("the on-call engineer removes the cause, such as a bad release, and confirms that");
 
-        // The database opens only when the replacement and the people are both done.
-        let replaced = machine.in_parallel(people).then(time(RestoreWork::Pool));
-        self.proof_time(newest_is_bad)
+        // The database opens only when the automated and the manual work are both done.
+        let replaced = automated_work.in_parallel(manual_work).then(time(RestoreWork::Pool));
+        self.proof_time(is_newest_backup_unusable)
             .then(replaced)
             .then(time(RestoreWork::Open))
     }

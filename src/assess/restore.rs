@@ -10,8 +10,12 @@ use crate::blueprint::{Blueprint, Postgres, Redis, Region, strategy};
 use crate::path;
 
 /// A restore without a guide, if hagen renders the cluster and its backups.
-pub(crate) fn restore_time(blueprint: &Blueprint, cluster: &Postgres, newest_is_bad: bool) -> Option<Derivation> {
-    let time = WalArchive::for_cluster(blueprint, cluster)?.restore_time(newest_is_bad);
+pub(crate) fn restore_time(
+    blueprint: &Blueprint,
+    cluster: &Postgres,
+    is_newest_backup_unusable: bool,
+) -> Option<Derivation> {
+    let time = WalArchive::for_cluster(blueprint, cluster)?.restore_time(is_newest_backup_unusable);
     Some(
         time.requiring(restore_doubts(blueprint, cluster))
             .requiring(undersized_volume(cluster)),
@@ -28,8 +32,12 @@ pub(crate) fn is_recreated(blueprint: &Blueprint, store: &Redis, region: &Region
 }
 
 /// The machine's part of a restore.
-pub(crate) fn data_restore_time(blueprint: &Blueprint, cluster: &Postgres, newest_is_bad: bool) -> Option<Derivation> {
-    let time = WalArchive::for_cluster(blueprint, cluster)?.data_time(newest_is_bad);
+pub(crate) fn data_restore_time(
+    blueprint: &Blueprint,
+    cluster: &Postgres,
+    is_newest_backup_unusable: bool,
+) -> Option<Derivation> {
+    let time = WalArchive::for_cluster(blueprint, cluster)?.data_time(is_newest_backup_unusable);
     Some(time.requiring(restore_doubts(blueprint, cluster)))
 }
 

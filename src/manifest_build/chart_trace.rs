@@ -134,7 +134,7 @@ fn find_template_line(source: &Source, lines: &[(&str, Span)], field: &BuiltFiel
             }
         }
     }
-    let mut open = Vec::<(usize, &str, bool)>::new();
+    let mut open = Vec::<OpenKey<'_>>::new();
     let mut candidates = Vec::new();
     let mut is_other_kind = false;
     for (at, (line, span)) in lines
@@ -154,17 +154,46 @@ fn find_template_line(source: &Source, lines: &[(&str, Span)], field: &BuiltFiel
         let is_other_item = if line.starts_with('-') {
             matches!(key, "name" | "alert") && literal.is_some_and(|name| !item_names.contains(&name))
         } else {
-            open.iter().any(|(own, _, is_other)| *own <= column && *is_other)
+            open.iter().any(|own| own.column <= column && own.is_in_other_item)
         };
-        open.retain(|(own, ..)| *own < column);
-        open.push((column, key.trim_matches(['"', '\'']), is_other_item));
-        let is_on_path = open.len() <= keys.len() && open.iter().zip(&keys).all(|(own, key)| own.1 == key.0);
+        open.retain(|own| own.column < column);
+        open.push(OpenKey {
+            column,
+            key: key.trim_matches(['"', '\'']),
+            is_in_other_item: is_other_item,
+        });
+        let is_on_path = open.len() <= keys.len() && open.iter().zip(&keys).all(|(own, (key, _))| own.key == *key);
         if is_on_path && !is_other_item {
-            candidates.push(((!is_other_kind, open.len(), *line == field.line, literal.is_none()), at));
+            let rank = LineRank {
+                is_same_kind: !is_other_kind,
+                depth: open.len(),
+                is_same_text: *line == field.line,
+                is_templated: literal.is_none(),
+            };
+            candidates.push((rank, at));
         }
     }
-    let ((_, depth, ..), at) = candidates.into_iter().rev().max_by_key(|(rank, _)| *rank)?;
-    Some((at, keys[depth - 1].1))
+    let (rank, at) = candidates.into_iter().rev().max_by_key(|(rank, _)| *rank)?;
+    let (_, matched_steps) = keys[rank.depth - 1];
+    Some((at, matched_steps))
+}
+
+/// A key of a template below which the following lines may still stand.
+struct OpenKey<'a> {
+    column: usize,
+    key: &'a str,
+    /// Whether it belongs to a list item with another name than the wanted one.
+    is_in_other_item: bool,
+}
+
+/// How well a line of a template matches a field. A greater rank is better, and earlier fields weigh more.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct LineRank {
+    is_same_kind: bool,
+    /// The number of the field's keys that lead to the line.
+    depth: usize,
+    is_same_text: bool,
+    is_templated: bool,
 }
 
 /// The paths behind `.Values.` on a line, in the `with` above it, and in the actions that fill its block.

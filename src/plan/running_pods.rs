@@ -19,12 +19,12 @@ pub(crate) struct RunningPods {
 
 impl RunningPods {
     pub(crate) fn new(blueprint: &Blueprint, service: &Service, region: &Region) -> Option<Self> {
-        let rest = service
+        let adopted = service
             .spec
             .adopted
             .as_ref()
             .filter(|_| region.is_primary() && !service.spec.is_job())?;
-        let mut pods = rest.places.clone()?;
+        let mut pods = adopted.places.clone()?;
         for pod in &mut pods {
             pod.zone = match region.spec.zones.as_slice() {
                 [only] => Some(only.clone()),
@@ -32,7 +32,7 @@ impl RunningPods {
                 zones => pod.zone.take().filter(|zone| zones.contains(zone)),
             };
         }
-        let follows_replicas = rest.kind != WorkloadKind::DaemonSet && rest.autoscaler.is_none();
+        let follows_replicas = adopted.kind != WorkloadKind::DaemonSet && adopted.autoscaler.is_none();
         let surplus = if follows_replicas {
             (pods.len() as u64).saturating_sub(service.max().into())
         } else {
@@ -63,11 +63,11 @@ impl RunningPods {
     }
 
     /// The nodes of some pods with their counts, the fullest first. An unknown node may hold all pods of its zone.
-    pub(crate) fn fullest_nodes(&self, counts: impl Fn(&PodPlace) -> bool) -> Vec<(&str, u64)> {
+    pub(crate) fn fullest_nodes(&self, is_counted: impl Fn(&PodPlace) -> bool) -> Vec<(&str, u64)> {
         let knows_nodes = self.knows_nodes();
         let knows_zones = self.knows_zones();
         let mut all = BTreeMap::new();
-        for pod in self.pods.iter().filter(|pod| counts(pod)) {
+        for pod in self.pods.iter().filter(|pod| is_counted(pod)) {
             let key = pod
                 .node
                 .as_deref()

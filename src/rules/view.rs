@@ -13,7 +13,7 @@ use crate::scan::build_membership::Places;
 use crate::scan::chain::DatabaseChain;
 use crate::scan::containers::WorkloadPod;
 use crate::scan::objects::Object;
-use crate::scan::prometheus::{Alert, Written};
+use crate::scan::prometheus::{Alert, PrometheusRules};
 use crate::scan::route53::HostedZones;
 use crate::scan::scripts::{Script, backup_scripts};
 use crate::scan::services::Cluster;
@@ -28,7 +28,7 @@ use crate::scan::{FileSet, Kind};
 /// occupy its threads.
 pub struct View<'a> {
     file_set: &'a FileSet,
-    prometheus_rules: OnceLock<Written<'a>>,
+    prometheus_rules: OnceLock<PrometheusRules<'a>>,
     routings: OnceLock<Vec<AlertRouting<'a>>>,
     zones: OnceLock<HostedZones<'a>>,
     chain: OnceLock<DatabaseChain<'a>>,
@@ -92,8 +92,9 @@ impl<'a> View<'a> {
         &self.prometheus_rules().alerts
     }
 
-    pub fn prometheus_rules(&self) -> &Written<'a> {
-        self.prometheus_rules.get_or_init(|| Written::from_files(self.file_set))
+    pub fn prometheus_rules(&self) -> &PrometheusRules<'a> {
+        self.prometheus_rules
+            .get_or_init(|| PrometheusRules::from_files(self.file_set))
     }
 
     /// The configurations of Alertmanager.

@@ -5,9 +5,9 @@ use std::sync::OnceLock;
 
 use regex_lite::Regex;
 
-use super::objects::{list_at, string_map, text_at};
+use super::objects::{is_encrypted, list_at, string_map, text_at};
 use super::placeholders::has_template_marker;
-use super::prometheus::{Alert, is_encrypted};
+use super::prometheus::Alert;
 use super::{FileSet, Kind};
 use crate::document::Node;
 

@@ -144,3 +144,8 @@ pub(crate) fn whole_number(node: &Node) -> Option<i64> {
         .map(i64::from)
         .filter(|number| *number >= 0)
 }
+
+/// Whether SOPS has encrypted a document. No program reads it in this form.
+pub(crate) fn is_encrypted(document: &Node) -> bool {
+    document.get("sops").is_some_and(|sops| sops.map().is_some())
+}

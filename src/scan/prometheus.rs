@@ -98,11 +98,6 @@ pub(crate) fn installs(files: &FileSet, program: &str) -> bool {
     !sources.is_empty()
 }
 
-/// Whether SOPS has encrypted a document. No program reads it in this form.
-pub(crate) fn is_encrypted(document: &Node) -> bool {
-    document.get("sops").is_some_and(|sops| sops.map().is_some())
-}
-
 /// All rules, alerting or recording.
 pub(crate) fn all_rules(files: &FileSet) -> impl Iterator<Item = &Node> {
     rule_groups(files).flat_map(|group| list_at(group, &["rules"]))
@@ -110,14 +105,14 @@ pub(crate) fn all_rules(files: &FileSet) -> impl Iterator<Item = &Node> {
 
 /// The Prometheus rules of a file set, with parsed expressions.
 #[derive(Default)]
-pub struct Written<'a> {
+pub struct PrometheusRules<'a> {
     /// The alerting rules whose expression can be read.
     pub alerts: Vec<Alert<'a>>,
     /// The recording rules whose expression can be read: the recorded name, the `expr` node and its parsed form.
     pub records: Vec<(&'a str, &'a Node, Expression)>,
 }
 
-impl<'a> Written<'a> {
+impl<'a> PrometheusRules<'a> {
     /// Reads the expression of each rule.
     pub fn from_files(files: &'a FileSet) -> Self {
         let mut found = Self::default();

@@ -29,7 +29,7 @@ pub(super) fn restore_effect(decided: Derivation, work: Derivation, loss: Deriva
 }
 
 /// A restore to a point in time.
-pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad: bool) -> Effect {
+pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, is_newest_backup_unusable: bool) -> Effect {
     let blueprint = cluster.blueprint;
     let decided = time_to_decide(cluster);
     let loss = archive_loss(cluster);
@@ -57,7 +57,7 @@ pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad
             }
         }
         None if cluster.is_self_hosted() => (
-            guided::guided_time(blueprint, cluster, newest_is_bad).unwrap_or_else(|| loss.clone()),
+            guided::guided_time(blueprint, cluster, is_newest_backup_unusable).unwrap_or_else(|| loss.clone()),
             loss,
             own,
         ),
@@ -97,7 +97,7 @@ pub(super) fn emptying_time<T>(store: &SystemPart<'_, T>) -> Derivation {
 }
 
 /// The restore of a Redis under `redis`. Without a usable snapshot, it is emptied.
-pub(super) fn redis_restore(store: &SystemPart<'_, Redis>, newest_is_bad: bool) -> Effect {
+pub(super) fn redis_restore(store: &SystemPart<'_, Redis>, is_newest_backup_unusable: bool) -> Effect {
     let work = if store.is_self_hosted() || is_exported(store) {
         store.constant_term(constant::REDIS_RESTORE).into()
     } else {
@@ -113,7 +113,13 @@ pub(super) fn redis_restore(store: &SystemPart<'_, Redis>, newest_is_bad: bool) 
     };
     let decided = time_to_decide(store);
     let kept = retention_requirement(store.blueprint, &at, kept, decided.worst());
-    let loss = snapshot_loss(store).map(|loss| if newest_is_bad { loss.clone().then(loss) } else { loss });
+    let loss = snapshot_loss(store).map(|loss| {
+        if is_newest_backup_unusable {
+            loss.clone().then(loss)
+        } else {
+            loss
+        }
+    });
     let loss = loss.map(|loss| with_retention(loss, kept));
     let is_emptied = store.is_self_hosted() && loss.iter().any(|loss| loss.time.bound == Bound::Unbounded);
     let outage = if is_emptied {
@@ -126,7 +132,7 @@ pub(super) fn redis_restore(store: &SystemPart<'_, Redis>, newest_is_bad: bool) 
 
 pub(crate) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
     let cases = |item: &str, effect: &dyn Fn(bool) -> Effect| {
-        let effect = |newest_is_bad| [(item.to_owned(), effect(newest_is_bad))];
+        let effect = |is_newest_backup_unusable| [(item.to_owned(), effect(is_newest_backup_unusable))];
         [
             FaultCase::new(DAMAGE, effect(false)),
             FaultCase::second_failure("the newest full backup is bad", effect(true)),

@@ -36,13 +36,13 @@ impl EnvironmentPatch<'_> {
 pub(super) struct PatchFix<'a> {
     environment: EnvironmentPatch<'a>,
     /// The entries to take out of the patch.
-    removed: BTreeSet<Path>,
+    dropped_entries: BTreeSet<Path>,
     /// The values to merge into the patch.
     values: Vec<(Path, Value)>,
     /// The inherited fields to delete.
-    deleted: Vec<Path>,
+    deleted_fields: Vec<Path>,
     /// The entries of `unset` that remain valid.
-    unset: Vec<Path>,
+    kept_unset_paths: Vec<Path>,
 }
 
 impl<'a> PatchFix<'a> {
@@ -50,25 +50,25 @@ impl<'a> PatchFix<'a> {
     pub(super) fn new(environment: EnvironmentPatch<'a>, edits: TreeEdits) -> Self {
         let mut fix = Self {
             environment,
-            removed: BTreeSet::new(),
+            dropped_entries: BTreeSet::new(),
             values: Vec::new(),
-            deleted: Vec::new(),
-            unset: environment.unset_paths(),
+            deleted_fields: Vec::new(),
+            kept_unset_paths: environment.unset_paths(),
         };
         for (at, value) in edits.0 {
             if !value.is_null() {
                 fix.values.push((at, value));
             } else if environment.inherits(&at) {
-                fix.deleted.push(at);
+                fix.deleted_fields.push(at);
             } else {
-                fix.removed.insert(at);
+                fix.dropped_entries.insert(at);
             }
         }
 
         // `unset` fails on a path below a field that is deleted as a whole.
-        let is_deleted = |at: &Path| fix.deleted.iter().any(|parent| at.starts_with(parent));
+        let is_deleted = |at: &Path| fix.deleted_fields.iter().any(|parent| at.starts_with(parent));
         let is_set = |at: &Path| fix.values.iter().any(|(field, _)| field == at);
-        fix.unset
+        fix.kept_unset_paths
             .retain(|at| environment.inherits(at) && !is_deleted(at) && !is_set(at));
         fix.remove_dangling_nulls(environment.patch, &Path::root());
         fix.remove_emptied_maps(environment.patch, &Path::root());
@@ -77,7 +77,7 @@ impl<'a> PatchFix<'a> {
 
     fn remove_dangling_nulls(&mut self, node: &Node, at: &Path) {
         if node.is_null() && !self.environment.inherits(at) {
-            self.removed.insert(at.clone());
+            self.dropped_entries.insert(at.clone());
         }
         for (key, child) in node.entries() {
             self.remove_dangling_nulls(child, &at.key(key));
@@ -90,23 +90,25 @@ impl<'a> PatchFix<'a> {
             self.remove_emptied_maps(child, &at.key(key));
         }
         let is_emptied = node.entries().next().is_some()
-            && node.entries().all(|(key, _)| self.removed.contains(&at.key(key)))
+            && node
+                .entries()
+                .all(|(key, _)| self.dropped_entries.contains(&at.key(key)))
             && !self.values.iter().any(|(field, _)| field.starts_with(at))
             && !at.steps().is_empty();
-        if is_emptied || self.removed.contains(at) {
-            self.removed.retain(|other| !other.starts_with(at));
-            self.removed.insert(at.clone());
+        if is_emptied || self.dropped_entries.contains(at) {
+            self.dropped_entries.retain(|other| !other.starts_with(at));
+            self.dropped_entries.insert(at.clone());
         }
     }
 
     /// The fields to merge into the patch. With `by_unset`, the list `unset` deletes fields instead of `null`.
     fn merged_fields(&self, by_unset: bool) -> Value {
         let mut fields = json!({});
-        let mut unset = self.unset.clone();
+        let mut unset = self.kept_unset_paths.clone();
         if by_unset {
-            unset.extend(self.deleted.iter().cloned());
+            unset.extend(self.deleted_fields.iter().cloned());
         } else {
-            self.deleted
+            self.deleted_fields
                 .iter()
                 .for_each(|at| insert_value(&mut fields, at, Value::Null));
         }
@@ -128,7 +130,7 @@ impl<'a> PatchFix<'a> {
             target += &format!(" in {file}");
         }
 
-        let removed: Vec<String> = self.removed.iter().map(|at| format!("`{at}`")).collect();
+        let removed: Vec<String> = self.dropped_entries.iter().map(|at| format!("`{at}`")).collect();
         let removal = (!removed.is_empty()).then(|| format!("remove {} from {target}", removed.join(", ")));
         let fields = self.merged_fields(environment.overlay.is_some());
         let merge = (fields != json!({})).then(|| format!("merge `{}` into {target}", flow_yaml(&fields)));
@@ -139,7 +141,7 @@ impl<'a> PatchFix<'a> {
     /// Overlays that have the same effect as the instruction, in the order in which they apply.
     pub(super) fn overlays(&self) -> [String; 2] {
         let mut removals = json!({});
-        self.removed
+        self.dropped_entries
             .iter()
             .for_each(|at| insert_value(&mut removals, at, Value::Null));
         [removals, self.merged_fields(true)]

@@ -48,11 +48,11 @@ pub(super) struct FoundCalls {
     /// Those callees whose address looks like that of a store.
     pub called_as_store: BTreeSet<PartyId>,
     /// The entries of `adopted.unread`, by host or object. A key may come from a Secret, so none is printed.
-    pub unread: BTreeMap<String, String>,
+    pub unmatched: BTreeMap<String, String>,
     /// The callees in other namespaces, by their key under `needs`.
-    pub remote: BTreeMap<String, CallEvidence>,
-    /// Those hosts of `unread` that are stores.
-    pub unseen: BTreeMap<String, UnseenCall>,
+    pub in_other_namespaces: BTreeMap<String, CallEvidence>,
+    /// Those hosts of `unmatched` that are stores.
+    pub unmatched_stores: BTreeMap<String, UnseenCall>,
     /// The setting that selects SQLite.
     pub embedded: Option<CallEvidence>,
     /// Whether clients use the workload itself as a datastore, although hagen does not know its image.
@@ -82,18 +82,24 @@ impl FoundCalls {
             .iter()
             .for_each(|(callee, evidence)| self.add_callee(*callee, evidence));
         self.called_as_store.extend(&other.called_as_store);
-        add_missing(&mut self.unread, &other.unread);
-        add_missing(&mut self.remote, &other.remote);
-        add_missing(&mut self.unseen, &other.unseen);
+        add_missing(&mut self.unmatched, &other.unmatched);
+        add_missing(&mut self.in_other_namespaces, &other.in_other_namespaces);
+        add_missing(&mut self.unmatched_stores, &other.unmatched_stores);
         self.embedded = self.embedded.take().or_else(|| other.embedded.clone());
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.callees.is_empty() && self.unread.is_empty() && self.remote.is_empty() && self.embedded.is_none()
+        self.callees.is_empty()
+            && self.unmatched.is_empty()
+            && self.in_other_namespaces.is_empty()
+            && self.embedded.is_none()
     }
 
     /// Whether its settings show another place for its data.
     pub(super) fn names_backend(&self) -> bool {
-        !self.callees.is_empty() || !self.remote.is_empty() || !self.unseen.is_empty() || self.embedded.is_some()
+        !self.callees.is_empty()
+            || !self.in_other_namespaces.is_empty()
+            || !self.unmatched_stores.is_empty()
+            || self.embedded.is_some()
     }
 }

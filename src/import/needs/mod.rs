@@ -111,7 +111,7 @@ fn is_dependency(parties: &Parties<'_>, calls: &[FoundCalls], from: PartyId, to:
 }
 
 fn list_unread(found: &FoundCalls) -> Vec<String> {
-    let texts: BTreeSet<&String> = found.unread.values().collect();
+    let texts: BTreeSet<&String> = found.unmatched.values().collect();
     let more = texts.len().saturating_sub(MAX_UNREAD);
     let named = texts
         .into_iter()
@@ -132,27 +132,27 @@ fn settle_unseen(directory: &HostDirectory<'_>, party: &Party<'_>, found: &mut F
     let engine = party.store.and_then(|store| store.spec.engine.as_deref());
     let is_peer = |host: &str| engine.is_some_and(|engine| host.contains(engine) || host.starts_with(party.name));
     found
-        .unseen
-        .retain(|host, _| found.unread.contains_key(host) && !is_peer(host));
+        .unmatched_stores
+        .retain(|host, _| found.unmatched.contains_key(host) && !is_peer(host));
     let pod = workload.pod_in(directory.objects);
     if party.store.is_some() || party.is_job() || pod.lasting_volumes().count() > 0 {
         found.embedded = None;
         return;
     }
-    let calls_store = !found.unseen.is_empty()
+    let calls_store = !found.unmatched_stores.is_empty()
         || found
             .callees
             .keys()
             .any(|id| directory.parties.all[*id].store.is_some());
     // A setting that was not read may name a database server.
     let image = str_or_empty(&workload.pod["containers"][0]["image"]);
-    if !calls_store && found.unread.is_empty() && defaults_to_sqlite(image) {
+    if !calls_store && found.unmatched.is_empty() && defaults_to_sqlite(image) {
         let evidence = CallEvidence::in_workload("image, which keeps its data in SQLite by default".to_owned());
         found.embedded.get_or_insert(evidence);
     }
     if !calls_store && ServerPod::delegates_data(pod, &directory.objects.finder(), &workload.pod["containers"][0]) {
         let evidence = CallEvidence::in_workload("the storage in its configuration".to_owned());
-        found.unseen.insert(
+        found.unmatched_stores.insert(
             format!("{}-storage", party.name),
             UnseenCall {
                 evidence,
@@ -174,7 +174,7 @@ fn flag_unknown_engines(directory: &HostDirectory<'_>, calls: &mut [FoundCalls])
         let has_volume = workload.pod_in(directory.objects).lasting_volumes().count() > 0;
         // A pooler or a proxy names the store behind it, possibly in settings that were not read.
         let container = &workload.pod["containers"][0];
-        let may_pass_on = calls[id].names_backend() || (is_tool(container) && !calls[id].unread.is_empty());
+        let may_pass_on = calls[id].names_backend() || (is_tool(container) && !calls[id].unmatched.is_empty());
         calls[id].has_unknown_engine = !is_known && !has_volume && !may_pass_on;
     }
 }
@@ -189,7 +189,7 @@ fn find_needs<'a>(directory: &'a HostDirectory<'a>, cluster: &'a [HostDirectory<
             .iter()
             .filter(|(callee, _)| is_dependency(parties, &calls, caller, **callee));
         let needs = callees.map(|(callee, evidence)| (parties.all[*callee].reference(), evidence.clone()));
-        all.push(Vec::from_iter(needs.chain(found.remote.clone())));
+        all.push(Vec::from_iter(needs.chain(found.in_other_namespaces.clone())));
     }
     for (party, found) in parties.all.iter().zip(&mut calls) {
         settle_unseen(directory, party, found);
@@ -214,12 +214,12 @@ fn write_needs(
         let name = stores.add_unknown_engine(draft, service);
         needs.push((ItemRef::Store(&name).to_string(), evidence));
     }
-    found.unseen.retain(|_, _| !stores.answered.contains(service));
+    found.unmatched_stores.retain(|_, _| !stores.answered.contains(service));
     // A store is named after its first host, which should be the writer's.
-    let mut unseen = Vec::from_iter(std::mem::take(&mut found.unseen));
+    let mut unseen = Vec::from_iter(std::mem::take(&mut found.unmatched_stores));
     unseen.sort_by_key(|(host, _)| is_reader_host(host));
     for (host, call) in unseen {
-        found.unread.remove(&host);
+        found.unmatched.remove(&host);
         let label = host
             .split('.')
             .next()

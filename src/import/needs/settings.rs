@@ -129,7 +129,7 @@ impl<'a> SettingsReader<'a> {
             mention.is_certain |= mention.engine.is_some() && mention.host == text && has_word(name, "server endpoint");
             if let Some(callees) = self.directory.find_remote(self.cluster, &mention.host) {
                 found
-                    .remote
+                    .in_other_namespaces
                     .extend(callees.into_iter().map(|callee| (callee, evidence.clone())));
                 continue;
             }
@@ -148,7 +148,7 @@ impl<'a> SettingsReader<'a> {
                     };
                     let text = format!("{} names {host}{}", evidence.describe(), end.describe());
                     if self.directory.leads_to_store(&mention, end) {
-                        found.unseen.insert(
+                        found.unmatched_stores.insert(
                             mention.host.clone(),
                             UnseenCall {
                                 evidence: evidence.clone(),
@@ -156,7 +156,7 @@ impl<'a> SettingsReader<'a> {
                             },
                         );
                     }
-                    found.unread.entry(mention.host).or_insert(text);
+                    found.unmatched.entry(mention.host).or_insert(text);
                 }
             }
         }
@@ -245,7 +245,7 @@ impl<'a> SettingsReader<'a> {
             let label = format!("{} {}", object.kind(), object.name);
             let part = key.map(|key| format!("the key {key} of ")).unwrap_or_default();
             let text = format!("{part}{label} was not read, and may contain an address");
-            found.unread.entry(label).or_insert(text);
+            found.unmatched.entry(label).or_insert(text);
         }
         let aliases = array_or_empty(&workload.pod["hostAliases"])
             .iter()
@@ -255,12 +255,12 @@ impl<'a> SettingsReader<'a> {
             .map(str_or_empty)
             .collect();
         found
-            .unread
+            .unmatched
             .retain(|host, _| !own_names.contains(host.as_str()) && *host != workload.name);
         for volume in array_or_empty(&workload.pod["volumes"]) {
             if let Some(class) = volume["csi"]["volumeAttributes"]["secretProviderClass"].as_str() {
                 let text = format!("SecretProviderClass {class} supplies files that may contain an address");
-                found.unread.insert(text.clone(), text);
+                found.unmatched.insert(text.clone(), text);
             }
         }
         found

@@ -30,9 +30,9 @@ pub(super) enum ConcernKind {
     Conditional,
     /// An objective is met if a watched lag stays low, or if a provider keeps its typical time.
     Qualified,
-    /// A figure without a target lacks a need or has no limit.
-    Open,
-    /// The figure that uses most of a target that holds.
+    /// No objective covers the outage or the data loss, and it has no limit or depends on something that is missing.
+    WithoutLimit,
+    /// Of the objectives that are met, the one with the least margin.
     Tightest,
 }
 
@@ -50,7 +50,7 @@ impl ConcernKind {
             Standing::NoTarget if loses_data => Some(Self::DataLoss),
             Standing::NoTarget => {
                 let lacks_need = derivation.requirements().any(|need| need.is_unmet());
-                (lacks_need || derivation.time.bound == Bound::Unbounded).then_some(Self::Open)
+                (lacks_need || derivation.time.bound == Bound::Unbounded).then_some(Self::WithoutLimit)
             }
         }
     }
@@ -62,7 +62,7 @@ impl ConcernKind {
             Self::Unknown => ("UNKNOWN", Standing::Unknown),
             Self::Conditional => ("PASS*", Standing::HoldsIf),
             Self::Qualified => (words::QUALIFIED_PASS, Standing::HoldsIf),
-            Self::Open => ("no objective", Standing::NoTarget),
+            Self::WithoutLimit => ("no objective", Standing::NoTarget),
             Self::Tightest => ("least margin", Standing::Holds),
         }
     }
@@ -131,7 +131,7 @@ impl RowFigure<'_> {
     }
 }
 
-/// The figures of one kind in one scenario.
+/// The outages and data losses with one kind of concern in one scenario.
 struct Concern<'a> {
     kind: ConcernKind,
     scenario: &'a Scenario,
@@ -147,7 +147,7 @@ struct Concern<'a> {
 fn collect_reasons<'a>(figures: &[RowFigure<'a>]) -> Vec<(FigureReason<'a>, BTreeSet<&'a str>)> {
     let all = || figures.iter().map(|it| it.figure);
     let needs = |status| all().flat_map(move |figure| reasons::need_reasons(figure, status));
-    // If several figures miss one target for one cause, only the remediation of the longest covers them all.
+    // If several values miss one objective for one cause, only the remediation of the longest covers them all.
     let mut seen = BTreeSet::new();
     let longest = all().filter(|&it| seen.insert((&it.target, it.main_cause().map(|step| (&step.item, &step.what)))));
     let found = needs(RequirementStatus::Lost)
@@ -179,8 +179,8 @@ fn scenario_concerns(scenario: &Scenario) -> Vec<Concern<'_>> {
     }
     let mut concerns = Vec::new();
     for (kind, mut figures) in kinds {
-        // A figure without a target adds little to a scenario that is already listed.
-        if kind == ConcernKind::Open && !concerns.is_empty() {
+        // A value without an objective adds little to a scenario that is already listed.
+        if kind == ConcernKind::WithoutLimit && !concerns.is_empty() {
             continue;
         }
         figures.sort_by_key(RowFigure::rank);
@@ -226,7 +226,7 @@ impl Concern<'_> {
                 .all(|(it, items)| own.get(&it.likeness()).is_some_and(|own| items.is_subset(own)))
     }
 
-    /// The most urgent figure in a sentence.
+    /// The most urgent outage or data loss, in a sentence.
     fn statement(&self, all: &[String]) -> String {
         let RowFigure {
             name,

@@ -145,7 +145,7 @@ impl AssessmentSummary {
             ),
         ];
         let others = concerns
-            .filter(|(kind, _)| is_verbose || *kind < ConcernKind::Open)
+            .filter(|(kind, _)| is_verbose || *kind < ConcernKind::WithoutLimit)
             .map(|(_, point)| point);
         let assumed = list_assumptions(assessment, is_verbose).into_iter();
         let assumed = assumed

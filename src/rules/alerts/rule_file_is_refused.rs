@@ -31,8 +31,8 @@ use crate::document::{Node, NodeKind, Span};
 use crate::knowledge::quantities::prometheus_duration;
 use crate::rules::prelude::*;
 use crate::scan::go_template::{TemplateFault, parse_template};
-use crate::scan::objects::{list_at, list_items, text_at};
-use crate::scan::prometheus::{has_rules, installs, is_encrypted, is_promql_group};
+use crate::scan::objects::{is_encrypted, list_at, list_items, text_at};
+use crate::scan::prometheus::{has_rules, installs, is_promql_group};
 use crate::scan::promql::Expression;
 use crate::scan::promql::dialect::{Rejection, find_rejection, is_balanced, is_logql, is_templated};
 

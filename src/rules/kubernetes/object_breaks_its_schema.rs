@@ -36,10 +36,9 @@ use crate::document::Node;
 use crate::document::node::ScalarType;
 use crate::rules::prelude::*;
 use crate::scan::kustomize::Kustomize;
-use crate::scan::objects::{Object, all_objects, node_at, text_at};
+use crate::scan::objects::{Object, all_objects, is_encrypted, node_at, text_at};
 use crate::scan::patches::Patches;
 use crate::scan::placeholders::{has_template_marker, is_placeholder, is_variable_name};
-use crate::scan::prometheus::is_encrypted;
 use crate::scan::schema::{Breach, FieldHint, InputValue, KUBERNETES_SCHEMAS, SchemaInput, Violation};
 
 pub(crate) static RULE: Rule = Rule {

@@ -1,4 +1,7 @@
 //! Names the field behind each part of a store that workloads run, and the change to advise.
+//!
+//! `[[A|B]]` in an advice becomes A for the loss of a zone, and B for the loss of a node. See
+//! [`Origin::word_advice`].
 
 use super::group::{ServerGroup, runs_patroni};
 use crate::blueprint::raw::declared_stores::{FailoverMode, ReplicationMode, RunBy};

@@ -63,7 +63,8 @@ struct FirstBoot {
     port: u16,
     /// Whether the socket directory is the one that the distribution's packages use.
     shared_socket: bool,
-    shared: Vec<String>,
+    #[serde(rename = "shared")]
+    shared_directories: Vec<String>,
     watchdog: bool,
     /// The subscription's password file.
     passfile: Option<String>,
@@ -127,19 +128,22 @@ struct PatroniHostReadme {
     unit: String,
     /// The `etcdctl` command for use on an etcd host.
     etcdctl: String,
-    open: Vec<FirewallRule>,
+    #[serde(rename = "open")]
+    firewall_rules: Vec<FirewallRule>,
     has_pool: bool,
     holds_clients: bool,
     version: u32,
     versions: Vec<MinVersion>,
     user: String,
-    second: String,
+    #[serde(rename = "second")]
+    alternate_login: String,
     database: String,
     monitoring: &'static str,
     application_secret: SecretRef,
     monitoring_secret: SecretRef,
     backup: bool,
-    shared: Vec<String>,
+    #[serde(rename = "shared")]
+    shared_directories: Vec<String>,
     needs: Vec<&'static str>,
     ttl: String,
     slot: String,
@@ -157,7 +161,8 @@ struct PatroniHostReadme {
     /// Whether the blueprint wants the primary to be read.
     asked_primary: bool,
     primary_region: String,
-    first: String,
+    #[serde(rename = "first")]
+    first_member: String,
     synchronous: bool,
     subscriber_script: bool,
     standby_regions: Vec<String>,
@@ -217,7 +222,7 @@ pub(crate) fn render_first_boot(out: &mut HostOutput<'_, '_, '_>, host: &Patroni
             .as_ref()
             .filter(|_| site.role == PostgresRole::Subscriber)
             .map(super::member::passfile_path),
-        shared: host
+        shared_directories: host
             .member
             .as_ref()
             .map_or_else(Vec::new, |m| shared_directories(site, &m.config)),
@@ -512,13 +517,13 @@ fn build_page(site: &PatroniHostSite<'_>) -> PatroniHostReadme {
             },
         ),
         user: site.cluster.user.clone(),
-        second: login::alternate_login(&site.cluster.user),
+        alternate_login: login::alternate_login(&site.cluster.user),
         database: site.cluster.database.clone(),
         monitoring: dcs::MONITORING,
         application_secret: site.cluster.credentials.application.clone(),
         monitoring_secret: site.cluster.credentials.monitoring.clone(),
         backup: spec.backup.is_some(),
-        shared: shared_directories(site, &config),
+        shared_directories: shared_directories(site, &config),
         needs: site
             .repositories(&config)
             .iter()
@@ -530,7 +535,7 @@ fn build_page(site: &PatroniHostSite<'_>) -> PatroniHostReadme {
         old_slot: names::standby_slot(&site.cluster.primary_region),
         unit: names::postgres_unit(&site.cluster.name, ""),
         etcdctl: etcdctl_command(site),
-        open: firewall_rules(site),
+        firewall_rules: firewall_rules(site),
         example_config: format!("{config}/patroni.yml"),
         config_directory: config.clone(),
         environment_file: format!("{config}/{}.env", site.cluster.name),
@@ -545,7 +550,7 @@ fn build_page(site: &PatroniHostSite<'_>) -> PatroniHostReadme {
             .as_ref()
             .is_some_and(|b| b.from == Some(BackupSource::Primary)),
         primary_region: site.cluster.primary_region.clone(),
-        first: site.members.first().map(|m| m.name.clone()).unwrap_or_default(),
+        first_member: site.members.first().map(|m| m.name.clone()).unwrap_or_default(),
         synchronous: spec.replication().is_synchronous(),
         subscriber_script: site.role == PostgresRole::Subscriber,
         passfile: subscription_fields(site).map(|fields| format!("{fields}:PASSWORD")),
