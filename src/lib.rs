@@ -70,8 +70,7 @@ mod manifest_build;
 #[doc(hidden)]
 pub mod plan;
 #[cfg(feature = "rego")]
-#[doc(hidden)]
-pub mod policies;
+mod policies;
 mod procedure;
 mod recover;
 #[doc(hidden)]

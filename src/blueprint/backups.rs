@@ -15,10 +15,10 @@ pub enum BackupType {
 
 impl BackupType {
     /// All of them, the largest first.
-    pub const ALL: [Self; 3] = [Self::Full, Self::Differential, Self::Incremental];
+    pub(crate) const ALL: [Self; 3] = [Self::Full, Self::Differential, Self::Incremental];
 
     /// The blueprint field, also used in CronJob names.
-    pub const fn field(self) -> &'static str {
+    pub(crate) const fn field(self) -> &'static str {
         match self {
             Self::Full => "full",
             Self::Differential => "differential",
@@ -27,7 +27,7 @@ impl BackupType {
     }
 
     /// The name in pgBackRest's commands and metrics, also used in timer names.
-    pub const fn word(self) -> &'static str {
+    pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Full => "full",
             Self::Differential => "diff",
@@ -36,7 +36,7 @@ impl BackupType {
     }
 
     /// The schedule of this type, if it has one.
-    pub const fn schedule(self, backup: &PostgresBackup) -> Option<&Cron> {
+    pub(crate) const fn schedule(self, backup: &PostgresBackup) -> Option<&Cron> {
         match self {
             Self::Full => Some(&backup.full),
             Self::Differential => backup.differential.as_ref(),
@@ -45,7 +45,7 @@ impl BackupType {
     }
 
     /// The schedules of the larger types, which replace this one when they coincide.
-    pub fn larger(self, backup: &PostgresBackup) -> Vec<&Cron> {
+    pub(crate) fn larger(self, backup: &PostgresBackup) -> Vec<&Cron> {
         Self::ALL
             .into_iter()
             .take_while(|other| *other != self)
@@ -54,7 +54,7 @@ impl BackupType {
     }
 
     /// The scheduled types with their schedules.
-    pub fn made(backup: &PostgresBackup) -> impl Iterator<Item = (Self, &Cron)> {
+    pub(crate) fn made(backup: &PostgresBackup) -> impl Iterator<Item = (Self, &Cron)> {
         Self::ALL
             .into_iter()
             .filter_map(|kind| Some((kind, kind.schedule(backup)?)))

@@ -5,11 +5,11 @@ use super::{NeedTarget, Postgres, Region, Service, raw};
 /// The default `max_connections` of Patroni and PostgreSQL.
 const MAX_CONNECTIONS: u64 = 100;
 /// Three for superusers, and five for Patroni, the exporter and a rewind.
-pub const RESERVED: u64 = 8;
+pub(crate) const RESERVED: u64 = 8;
 
 /// The connections of one service.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Share {
+pub(crate) struct Share {
     /// The service.
     pub service: String,
     /// The reference under `needs`.
@@ -22,14 +22,14 @@ pub struct Share {
 
 impl Share {
     /// All of its connections, where they are known.
-    pub fn all(&self) -> Option<u64> {
+    pub(crate) fn all(&self) -> Option<u64> {
         Some(self.pods * self.each?)
     }
 }
 
 /// The connection budget of a primary.
 #[derive(Debug)]
-pub struct Budget<'a> {
+pub(crate) struct Budget<'a> {
     /// The cluster.
     pub cluster: &'a Postgres,
     /// `max_connections`.
@@ -46,7 +46,7 @@ pub struct Budget<'a> {
 
 impl<'a> Budget<'a> {
     /// The budget of a cluster; `None` if `max_connections` is not a number.
-    pub fn of(regions: &[Region], cluster: &'a Postgres, services: &[Service]) -> Option<Self> {
+    pub(crate) fn of(regions: &[Region], cluster: &'a Postgres, services: &[Service]) -> Option<Self> {
         Self::with_jobs(regions, cluster, (services, &[]))
     }
 
@@ -77,17 +77,17 @@ impl<'a> Budget<'a> {
     }
 
     /// The connections that pools and services may open. Services without `poolSize` are not counted.
-    pub fn opened(&self) -> u64 {
+    pub(crate) fn opened(&self) -> u64 {
         self.pools * self.size + self.direct.iter().filter_map(Share::all).sum::<u64>()
     }
 
     /// The same plus the reserved connections.
-    pub fn wanted(&self) -> u64 {
+    pub(crate) fn wanted(&self) -> u64 {
         self.opened() + RESERVED
     }
 
     /// The largest pool size that fits the budget, if any does.
-    pub fn fits(&self) -> Option<u64> {
+    pub(crate) fn fits(&self) -> Option<u64> {
         let others = self.wanted() - self.pools * self.size;
         self.most
             .saturating_sub(others)

@@ -195,7 +195,7 @@ impl Postgres {
     }
 
     /// The address at which other regions reach this region's pool.
-    pub fn pool_endpoint(&self, region: &str) -> Option<String> {
+    pub(crate) fn pool_endpoint(&self, region: &str) -> Option<String> {
         let cross = self.spec.cross_region.as_ref().filter(|_| self.has_pool())?;
         let holds = region == self.primary_region || cross.to.iter().any(|to| to == region);
         cross
@@ -249,12 +249,12 @@ impl Blueprint {
     }
 
     /// The PostgreSQL clusters that hagen renders for the CloudNativePG operator.
-    pub fn cnpg_clusters(&self) -> impl Iterator<Item = &Postgres> {
+    pub(crate) fn cnpg_clusters(&self) -> impl Iterator<Item = &Postgres> {
         self.postgres.iter().filter(|cluster| cluster.uses_cnpg())
     }
 
     /// Those of them that a region has.
-    pub fn cnpg_clusters_in<'a>(&'a self, region: &'a Region) -> impl Iterator<Item = &'a Postgres> {
+    pub(crate) fn cnpg_clusters_in<'a>(&'a self, region: &'a Region) -> impl Iterator<Item = &'a Postgres> {
         self.cnpg_clusters().filter(|cluster| cluster.role(region).is_some())
     }
 

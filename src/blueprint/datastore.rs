@@ -108,7 +108,7 @@ pub struct Router {
 
 impl PostgresRole {
     /// The name used in rendered pages.
-    pub const fn word(self) -> &'static str {
+    pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Primary => "primary",
             Self::Standby => "standby",
@@ -146,17 +146,17 @@ impl Postgres {
     }
 
     /// Whether the cluster has a PgBouncer pool.
-    pub fn has_pool(&self) -> bool {
+    pub(crate) fn has_pool(&self) -> bool {
         self.spec.pool.kind == raw::PoolKind::Pgbouncer
     }
 
     /// Whether the pool can hold its clients through a switchover: it gives a server back between two transactions.
-    pub fn holds_clients(&self) -> bool {
+    pub(crate) fn holds_clients(&self) -> bool {
         self.has_pool() && self.spec.pool.mode == raw::PoolMode::Transaction
     }
 
     /// Whether HAProxy leads to the primary. On Kubernetes, without an image of it, Patroni's role label does.
-    pub fn has_router(&self) -> bool {
+    pub(crate) fn has_router(&self) -> bool {
         !self.on_kubernetes() || self.spec.router.image.is_some()
     }
 
@@ -176,12 +176,12 @@ impl Postgres {
     }
 
     /// Whether its members in a region are pods that hagen renders.
-    pub fn has_pods(&self, region: &Region) -> bool {
+    pub(crate) fn has_pods(&self, region: &Region) -> bool {
         self.uses_patroni() && self.on_kubernetes() && self.role(region).is_some()
     }
 
     /// The number of members in a region.
-    pub fn member_count(&self, region: &Region) -> usize {
+    pub(crate) fn member_count(&self, region: &Region) -> usize {
         if self.on_kubernetes() {
             self.spec.member_count() as usize
         } else {
@@ -190,7 +190,7 @@ impl Postgres {
     }
 
     /// The number of etcd members in a region; 0 with the Kubernetes API.
-    pub fn etcd_count(&self, region: &Region) -> usize {
+    pub(crate) fn etcd_count(&self, region: &Region) -> usize {
         if self.spec.consensus.kind == raw::ConsensusKind::Kubernetes {
             0
         } else if self.on_kubernetes() {
@@ -207,13 +207,13 @@ impl Postgres {
     }
 
     /// The pods of its etcd in a region, on Kubernetes.
-    pub fn etcd_pods(&self, region: &Region) -> impl Iterator<Item = String> + use<> {
+    pub(crate) fn etcd_pods(&self, region: &Region) -> impl Iterator<Item = String> + use<> {
         let object = names::postgres_etcd(&self.name);
         (0..self.etcd_count(region)).map(move |at| names::pod(&object, at))
     }
 
     /// Whether backups in a region read a standby's files: where there can be one, and members can read each other's.
-    pub fn backs_up_from_standby(&self, region: &Region) -> bool {
+    pub(crate) fn backs_up_from_standby(&self, region: &Region) -> bool {
         let wanted = self
             .spec
             .backup
@@ -236,7 +236,7 @@ impl Postgres {
     }
 
     /// The CronJobs of its backups on Kubernetes: the larger types first, then the restore that proves them.
-    pub fn backup_jobs(&self) -> Vec<String> {
+    pub(crate) fn backup_jobs(&self) -> Vec<String> {
         let Some(backup) = &self.spec.backup else {
             return Vec::new();
         };
@@ -310,7 +310,7 @@ impl Postgres {
     }
 
     /// The hosts that router and pool run on in a region.
-    pub fn routers(&self, region: &Region) -> Vec<Router> {
+    pub(crate) fn routers(&self, region: &Region) -> Vec<Router> {
         let own = &self.spec.router.hosts;
         if own.is_empty() {
             let of_member = |m: Member| Router {
@@ -463,7 +463,7 @@ pub struct Redis {
     /// The key that holds the file of users.
     pub users: raw::SecretRef,
     /// The key that holds the sentinels' own file of users.
-    pub sentinel_users: raw::SecretRef,
+    pub(crate) sentinel_users: raw::SecretRef,
 }
 
 impl Redis {
@@ -478,7 +478,7 @@ impl Redis {
     }
 
     /// Whether a managed store runs in cluster mode; `None` if that depends on `shards`, and it is not set.
-    pub fn provided_as_cluster(&self) -> Option<bool> {
+    pub(crate) fn provided_as_cluster(&self) -> Option<bool> {
         match self.spec.topology() {
             _ if Vendor::for_redis(&self.spec).is_some_and(|vendor| vendor.offer().is_always_cluster) => Some(true),
             raw::Topology::Sentinel | raw::Topology::Instance | raw::Topology::Standalone => Some(false),
@@ -487,22 +487,22 @@ impl Redis {
     }
 
     /// Whether a region has one.
-    pub fn in_region(&self, region: &Region) -> bool {
+    pub(crate) fn in_region(&self, region: &Region) -> bool {
         self.spec.runs_in(&region.name, region.is_primary())
     }
 
     /// CPU of a node on Kubernetes where nothing is written, in thousandths of a core.
-    pub const CPU: u64 = 500;
+    pub(crate) const CPU: u64 = 500;
 
     /// The size of a node's volume on Kubernetes: as written, or the append-only file up to twice the data, once more
     /// while it is rewritten, a snapshot and the next.
-    pub fn volume_size(spec: &raw::Redis) -> Bytes {
+    pub(crate) fn volume_size(spec: &raw::Redis) -> Bytes {
         let derived = || Bytes::new((spec.memory.mebibytes() * 5).max(1024) << 20);
         spec.storage.as_ref().map_or_else(derived, |storage| storage.size)
     }
 
     /// Memory of a node on Kubernetes: as written, or so that `maxmemory` is 0.6 of it (R-RD-15).
-    pub fn node_memory(spec: &raw::Redis) -> Bytes {
+    pub(crate) fn node_memory(spec: &raw::Redis) -> Bytes {
         let derived = || Bytes::new((spec.memory.mebibytes() * 5).div_ceil(3) << 20);
         spec.resources
             .as_ref()
@@ -510,13 +510,13 @@ impl Redis {
     }
 
     /// The number of nodes in a region.
-    pub fn node_count(&self) -> usize {
+    pub(crate) fn node_count(&self) -> usize {
         (self.spec.shards() * (1 + self.spec.replicas_per_shard())) as usize
     }
 
     /// The stable DNS name of a node's pod. Under Sentinel it is fully qualified: that takes one DNS query instead of
     /// four, and a sentinel blocks while it waits.
-    pub fn pod_host(&self, blueprint: &Blueprint, node: &str) -> String {
+    pub(crate) fn pod_host(&self, blueprint: &Blueprint, node: &str) -> String {
         if self.spec.is_standalone() {
             // Its Service leads to no other pod.
             return format!("{}.{}.svc", self.object(), blueprint.namespace);
@@ -551,7 +551,7 @@ impl Redis {
     }
 
     /// The URL at which redis_exporter queries the sentinel in its pod.
-    pub fn sentinel_beside(&self) -> String {
+    pub(crate) fn sentinel_beside(&self) -> String {
         let scheme = if self.spec.tls.is_some() { "rediss" } else { "redis" };
         format!("{scheme}://localhost:{}", self.spec.ports.sentinel())
     }
@@ -573,12 +573,12 @@ impl Redis {
 
     /// The longest pause of writes after the loss of a primary, if the first vote succeeds (X-RD-2). Under Sentinel it
     /// ends when every sentinel names the new primary (X-RD-7).
-    pub fn failover_bound(&self) -> Duration {
+    pub(crate) fn failover_bound(&self) -> Duration {
         Duration::from_millis(redis_failover::total_millis(&self.spec))
     }
 
     /// The formula of that bound, for messages.
-    pub fn failover_why(&self) -> &'static str {
+    pub(crate) fn failover_why(&self) -> &'static str {
         redis_failover::formula(&self.spec)
     }
 

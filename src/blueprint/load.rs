@@ -1,13 +1,13 @@
 //! From the texts of files to the resolved blueprint: parse, merge, validate, resolve. All problems at once.
 
 pub(crate) mod claims;
-pub mod environment;
+pub(crate) mod environment;
 pub(crate) mod environment_regions;
 mod follows;
 mod patch_fix;
 mod probable_credentials;
 mod region_references;
-pub mod shared;
+pub(crate) mod shared;
 mod stopped;
 
 use std::collections::{BTreeSet, HashSet};
@@ -35,7 +35,7 @@ pub struct Input {
 
 /// An input as it was read from bytes.
 #[derive(Debug, Clone)]
-pub struct Decoded {
+pub(crate) struct Decoded {
     /// The text, with U+FFFD for what cannot be read.
     pub input: Input,
     /// The decoding error, if any.
@@ -58,7 +58,7 @@ pub enum Fault {
 
 impl Decoded {
     /// The bytes of a file as text.
-    pub fn new(name: String, bytes: Vec<u8>, directory: Option<String>) -> Self {
+    pub(crate) fn new(name: String, bytes: Vec<u8>, directory: Option<String>) -> Self {
         let wide = Encoding::of(&bytes).is_wide();
         // UTF-16 takes two bytes per character; also allow for the byte-order mark.
         let (text, fault) = if bytes.len() > yaml::BLUEPRINT * (1 + usize::from(wide)) + 3 {
@@ -114,7 +114,7 @@ pub fn parse(inputs: Vec<Input>) -> Files {
 }
 
 /// Parses decoded inputs. A decoding error becomes a diagnostic with a location.
-pub fn parse_decoded(inputs: Vec<Decoded>) -> Files {
+pub(crate) fn parse_decoded(inputs: Vec<Decoded>) -> Files {
     parse_inputs(inputs, false)
 }
 
@@ -257,7 +257,7 @@ impl Files {
     }
 
     /// Whether every text could be read as YAML.
-    pub const fn is_readable(&self) -> bool {
+    pub(crate) const fn is_readable(&self) -> bool {
         !self.unreadable
     }
 
@@ -273,7 +273,7 @@ impl Files {
 
     /// Loads an environment without the patches of the others. Use it when the base is also loaded, which reports their
     /// problems.
-    pub fn load_beside(&self, base: usize, environment: &str) -> Loaded {
+    pub(crate) fn load_beside(&self, base: usize, environment: &str) -> Loaded {
         self.load_environment(base, Some(environment), true)
     }
 

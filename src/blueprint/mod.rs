@@ -2,15 +2,15 @@
 //!
 //! A resolved item is what was written (`spec`) plus what follows from it: references looked up,
 //! defaults that depend on other fields filled in, targets found. Whatever was derived is listed in
-//! [`Blueprint::derived`] with its reason. Nothing here reads a file or renders anything.
+//! `Blueprint::derived` with its reason. Nothing here reads a file or renders anything.
 
 mod addresses;
 pub(crate) mod backup_sets;
 pub(crate) mod block_layers;
-pub mod budget;
+pub(crate) mod budget;
 pub(crate) mod cloudnative;
 pub(crate) mod database_balancer;
-pub mod dns;
+pub(crate) mod dns;
 pub mod explain;
 pub(crate) mod failover_order;
 pub(crate) mod fence;
@@ -24,9 +24,9 @@ mod merged_instances;
 pub(crate) mod migration;
 pub(crate) mod modules;
 pub(crate) mod monitoring;
-pub mod names;
-pub mod parameters;
-pub mod placement;
+pub(crate) mod names;
+pub(crate) mod parameters;
+pub(crate) mod placement;
 pub(crate) mod pod_fields;
 pub(crate) mod pod_security;
 pub(crate) mod postgres_settings;
@@ -40,7 +40,7 @@ pub(crate) mod redis_router;
 pub(crate) mod redis_topology;
 pub(crate) mod region_names;
 pub(crate) mod residency;
-pub mod resolve;
+pub(crate) mod resolve;
 pub mod resolved;
 pub mod schema;
 pub(crate) mod schema_form;
@@ -59,18 +59,21 @@ mod item_ref;
 pub(crate) mod offer;
 mod printed_defaults;
 mod runtime;
-pub mod service;
+pub(crate) mod service;
 mod store_defaults;
 mod zone_labels;
 
 use std::collections::BTreeMap;
 
-pub use crate::knowledge::{credential, cron, secrets, units};
-pub use backups::BackupType;
-pub use datastore::{Credentials, EtcdMember, Member, Postgres, PostgresRole, Redis, Router};
+pub use crate::knowledge::units;
+pub(crate) use crate::knowledge::{credential, cron, secrets};
+pub(crate) use backups::BackupType;
+pub(crate) use datastore::{EtcdMember, PostgresRole};
+pub use datastore::{Member, Postgres, Redis, Router};
 pub(crate) use item_ref::ItemRef;
 pub(crate) use runtime::PostgresRuntime;
-pub use service::{Need, NeedTarget, Service};
+pub use service::Service;
+pub(crate) use service::{Need, NeedTarget};
 
 /// The suffix of a placeholder host address. This domain never resolves (RFC 2606).
 pub(crate) const UNKNOWN_HOST: &str = ".invalid";
@@ -111,7 +114,7 @@ pub struct Blueprint {
     /// The name of the declared store that a service runs, by service.
     pub(crate) store_by_service: BTreeMap<String, String>,
     /// Values derived from other fields, by blueprint path.
-    pub derived: BTreeMap<String, Derived>,
+    pub(crate) derived: BTreeMap<String, Derived>,
 }
 
 /// A region that is given up and may still return.
@@ -124,7 +127,7 @@ pub(crate) struct StoppedRegion {
 
 /// A value that was derived from other fields.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Derived {
+pub(crate) struct Derived {
     /// The value, as it would be written.
     pub value: String,
     /// The reason for the value.
@@ -142,7 +145,7 @@ pub struct Region {
 
 impl Region {
     /// Whether the writer of the data is here.
-    pub fn is_primary(&self) -> bool {
+    pub(crate) fn is_primary(&self) -> bool {
         self.spec.role == raw::RegionRole::Primary
     }
 
@@ -167,7 +170,7 @@ impl Region {
     }
 
     /// Whether a provider's region, as destinations of backups name it, is this one: by its name here, or by AWS's.
-    pub fn is_called(&self, name: &str) -> bool {
+    pub(crate) fn is_called(&self, name: &str) -> bool {
         name == self.name || name == self.aws_region()
     }
 
@@ -194,7 +197,7 @@ impl Region {
     }
 
     /// The share of the primary's replicas that always runs here.
-    pub fn warm(&self) -> Percent {
+    pub(crate) fn warm(&self) -> Percent {
         if self.is_primary() {
             Percent::whole(100)
         } else {
@@ -268,12 +271,12 @@ impl Blueprint {
     }
 
     /// The PostgreSQL clusters whose members are pods.
-    pub fn postgres_in_pods(&self) -> impl Iterator<Item = &Postgres> {
+    pub(crate) fn postgres_in_pods(&self) -> impl Iterator<Item = &Postgres> {
         self.postgres.iter().filter(|p| p.uses_patroni() && p.on_kubernetes())
     }
 
     /// The PostgreSQL clusters that have pods in a region.
-    pub fn postgres_in<'a>(&'a self, region: &'a Region) -> impl Iterator<Item = &'a Postgres> {
+    pub(crate) fn postgres_in<'a>(&'a self, region: &'a Region) -> impl Iterator<Item = &'a Postgres> {
         self.postgres.iter().filter(|p| p.has_pods(region))
     }
 

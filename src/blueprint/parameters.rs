@@ -64,7 +64,7 @@ const TIMES: [&str; 15] = [
 ];
 
 /// Whether PostgreSQL, run by Patroni, can start with this value.
-pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
+pub(crate) fn check(name: &str, value: &str) -> Result<(), UnitError> {
     let error = |problem: &str, fix: String| {
         Err(UnitError {
             problem: problem.to_owned(),

@@ -11,11 +11,11 @@ use super::raw::redis_layout::ShardEntries;
 use super::{Blueprint, Redis, Region, names, raw};
 
 /// All hash slots of a Redis Cluster (F-RD-10).
-pub const SLOTS: u32 = 16_384;
+pub(crate) const SLOTS: u32 = 16_384;
 
 /// A Redis node with its place.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Node {
+pub(crate) struct Node {
     /// The index, from 0; primaries come first.
     pub index: usize,
     /// The name of the host or StatefulSet.
@@ -38,24 +38,24 @@ pub struct Node {
 
 impl Node {
     /// Whether it is the primary of its shard.
-    pub fn is_primary(&self) -> bool {
+    pub(crate) fn is_primary(&self) -> bool {
         self.rank == 0
     }
 
     /// The first and the last slot of its shard, when there are so many shards.
-    pub fn slots(&self, shards: u32) -> (u32, u32) {
+    pub(crate) fn slots(&self, shards: u32) -> (u32, u32) {
         (self.shard * SLOTS / shards, (self.shard + 1) * SLOTS / shards - 1)
     }
 
     /// The port of the cluster's bus.
-    pub fn bus_port(&self) -> u16 {
+    pub(crate) fn bus_port(&self) -> u16 {
         self.ports.bus.unwrap_or(self.ports.redis.saturating_add(10_000))
     }
 }
 
 /// The effect of losing one zone on a Redis cluster (X-RD-5), and the layout afterwards (X-RD-6).
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ZoneLoss {
+pub(crate) struct ZoneLoss {
     /// The zone that is lost.
     pub zone: String,
     /// The number of primaries in that zone.
@@ -73,18 +73,18 @@ pub struct ZoneLoss {
 
 impl ZoneLoss {
     /// Whether the cluster heals by itself with nothing lost.
-    pub fn survives(&self) -> bool {
+    pub(crate) fn survives(&self) -> bool {
         self.primaries_left >= self.majority && self.shards_lost.is_empty()
     }
 }
 
 /// The smallest majority of `voters`.
-pub const fn majority(voters: usize) -> usize {
+pub(crate) const fn majority(voters: usize) -> usize {
     voters / 2 + 1
 }
 
 /// The effect of losing each zone; `nodes` are those of one cluster in one region.
-pub fn zone_losses(nodes: &[Node], zones: &[String]) -> Vec<ZoneLoss> {
+pub(crate) fn zone_losses(nodes: &[Node], zones: &[String]) -> Vec<ZoneLoss> {
     let primaries: Vec<&Node> = nodes.iter().filter(|n| n.is_primary()).collect();
     let majority = majority(primaries.len());
     let lose = |zone: &String| {
@@ -151,7 +151,7 @@ pub struct Sentinel {
 /// The sentinels of a store in a region: on hosts of their own where those are named, else beside every node; on
 /// Kubernetes always so, for a sentinel must remember who the primary is, and its node has a volume and is bound to a
 /// zone. This is the default, without the field `layout`.
-pub fn sentinels(redis: &Redis, region: &Region) -> Vec<Sentinel> {
+pub(crate) fn sentinels(redis: &Redis, region: &Region) -> Vec<Sentinel> {
     place_sentinels(redis, region, &[])
 }
 

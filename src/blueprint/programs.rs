@@ -70,7 +70,7 @@ impl Program {
     }
 
     /// Whether a timer starts it.
-    pub const fn is_timed(self) -> bool {
+    pub(crate) const fn is_timed(self) -> bool {
         matches!(self, Self::Backup(_) | Self::VerifyBackup | Self::RedisBackup)
     }
 }

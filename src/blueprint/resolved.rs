@@ -62,7 +62,7 @@ fn resolved_values(blueprint: &Blueprint) -> Value {
 }
 
 /// The blueprint as YAML, with a comment on the origin of each value that is not in the base.
-pub fn print(blueprint: &Blueprint, document: &Document) -> String {
+pub(crate) fn print(blueprint: &Blueprint, document: &Document) -> String {
     let value = resolved_values(blueprint);
     let mut printer = Printer {
         out: String::new(),

@@ -113,7 +113,7 @@ pub fn follow(schema: &Value) -> &Value {
 }
 
 /// The files that a blueprint path renders into, for `explain`.
-pub fn renders_into(path: &[String]) -> Option<&'static str> {
+pub(crate) fn renders_into(path: &[String]) -> Option<&'static str> {
     let step = |at: usize| path.get(at).map_or("", String::as_str);
     Some(match (step(0), step(2)) {
         ("services", "autoscale") => "REGION/kubernetes/SERVICE.yaml: HorizontalPodAutoscaler",

@@ -9,7 +9,7 @@ use super::{ItemRef, Region, Targets};
 
 /// The default timing of a probe.
 #[derive(Debug, Clone, Copy)]
-pub struct ProbeDefault {
+pub(crate) struct ProbeDefault {
     /// The seconds between probes.
     pub period: u32,
     /// The failure threshold.
@@ -17,28 +17,28 @@ pub struct ProbeDefault {
 }
 
 /// The default startup probe: 60 attempts, 5 s apart.
-pub const STARTUP: ProbeDefault = ProbeDefault {
+pub(crate) const STARTUP: ProbeDefault = ProbeDefault {
     period: 5,
     failures: 60,
 };
 /// The readiness probe where none is written.
-pub const READINESS: ProbeDefault = ProbeDefault {
+pub(crate) const READINESS: ProbeDefault = ProbeDefault {
     period: 10,
     failures: 3,
 };
 /// The liveness probe where none is written. It must be slower than readiness (R-K8-16).
-pub const LIVENESS: ProbeDefault = ProbeDefault {
+pub(crate) const LIVENESS: ProbeDefault = ProbeDefault {
     period: 10,
     failures: 6,
 };
 /// The default probe timeout, in seconds (F-K8-04).
-pub const PROBE_TIMEOUT: u32 = 2;
+pub(crate) const PROBE_TIMEOUT: u32 = 2;
 
 /// The default start time of a pod.
-pub const START: Duration = Duration::from_secs(30);
+pub(crate) const START: Duration = Duration::from_secs(30);
 
 /// The longest time until the control plane detects a lost node: its grace period (F-K8-01) plus its monitor period.
-pub const fn node_detection_time(minor: u32) -> Duration {
+pub(crate) const fn node_detection_time(minor: u32) -> Duration {
     Duration::from_secs(if minor >= 32 { 55 } else { 45 })
 }
 
@@ -116,7 +116,7 @@ pub enum NeedTarget {
 
 impl NeedTarget {
     /// The kind that a reference's section denotes.
-    pub fn of_section(section: &str) -> Self {
+    pub(crate) fn of_section(section: &str) -> Self {
         match section {
             "services" => Self::Service,
             "postgres" => Self::Postgres,
@@ -167,7 +167,7 @@ impl Service {
     }
 
     /// Whether a HorizontalPodAutoscaler owns its replicas in a region.
-    pub fn autoscaled(&self, region: &Region) -> bool {
+    pub(crate) fn autoscaled(&self, region: &Region) -> bool {
         self.spec.autoscale.is_some() && !self.is_scaled_to_zero(region)
     }
 

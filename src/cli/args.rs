@@ -168,7 +168,7 @@ pub struct Blueprint {
 
 /// Selects the parts to render and the templates.
 #[derive(Debug, Clone, Args)]
-pub struct Rendering {
+pub(crate) struct Rendering {
     /// Only this region.
     #[arg(long, value_name = "REGION")]
     pub region: Vec<String>,
@@ -314,7 +314,7 @@ pub struct Render {
     pub move_nodes: bool,
     /// Selects the parts to render and the templates.
     #[command(flatten)]
-    pub rendering: Rendering,
+    pub(crate) rendering: Rendering,
     /// The output format of findings.
     #[arg(long, value_enum, default_value_t, value_name = "FORMAT")]
     pub format: FindingsFormat,
@@ -403,7 +403,7 @@ pub struct Diff {
     pub no_pager: bool,
     /// Selects the parts to render and the templates.
     #[command(flatten)]
-    pub rendering: Rendering,
+    pub(crate) rendering: Rendering,
     /// The output format.
     #[arg(long, value_enum, default_value_t, value_name = "FORMAT")]
     pub format: DiffFormat,
@@ -417,7 +417,7 @@ pub struct Diff {
 
 impl Diff {
     /// The field manager that applies the objects.
-    pub fn manager(&self) -> &str {
+    pub(crate) fn manager(&self) -> &str {
         self.field_manager.as_deref().unwrap_or(HAGEN)
     }
 }

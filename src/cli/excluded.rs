@@ -17,10 +17,10 @@ pub struct Excluded {
 
 impl Excluded {
     /// The hint for an invalid pattern.
-    pub const FORM: &str = "use the syntax of `.gitignore`: `vendor/`, `*.generated.yaml`, `k8s/**/old`";
+    pub(crate) const FORM: &str = "use the syntax of `.gitignore`: `vendor/`, `*.generated.yaml`, `k8s/**/old`";
 
     /// Reads patterns.
-    pub fn new(directory: &Path, patterns: &[String]) -> Result<Self, String> {
+    pub(crate) fn new(directory: &Path, patterns: &[String]) -> Result<Self, String> {
         let mut builder = GitignoreBuilder::new(normalize(directory));
         for pattern in patterns {
             // To git `./k8s` matches nothing; people mean `/k8s`.
@@ -46,7 +46,7 @@ impl Excluded {
     }
 
     /// Whether a path is left out, or lies in a directory that is.
-    pub fn has(&self, path: &Path) -> bool {
+    pub(crate) fn has(&self, path: &Path) -> bool {
         if self.paths.iter().any(|own| normalize(path).starts_with(own)) {
             return true;
         }
@@ -76,7 +76,7 @@ const DEFAULT_NAMES: [&str; 7] = [
 
 /// Whole directory names that are left out below the paths that the user named.
 #[derive(Debug, Clone, Default)]
-pub struct ExcludedNames {
+pub(crate) struct ExcludedNames {
     names: Vec<String>,
     roots: HashSet<PathBuf>,
 }

@@ -9,7 +9,7 @@ mod commands;
 mod config;
 mod config_name;
 mod excluded;
-pub mod exit;
+pub(crate) mod exit;
 mod inputs;
 mod output;
 mod path_levels;
@@ -31,7 +31,7 @@ use output::Console;
 /// An error that keeps a command from doing its work: exit status 2.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
-pub struct Failure {
+pub(crate) struct Failure {
     /// The error, with the name of the file or command.
     pub message: String,
     /// A suggested next step.

@@ -20,7 +20,7 @@ pub(crate) struct PathOverride {
 
 /// The overrides, and the flags that beat them.
 #[derive(Debug, Clone, Default)]
-pub struct PathLevels {
+pub(crate) struct PathLevels {
     pub(crate) overrides: Vec<PathOverride>,
     pub(crate) flags: Vec<(String, PolicyLevel)>,
 }

@@ -69,7 +69,7 @@ pub fn find(id: &str) -> Option<Fact> {
 
 impl Fact {
     /// Formats the fact, expanding the keys of its sources.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let mut out = format!("{}\n    {}\n\nsource:   {}\n", self.id, self.statement, self.source);
         for (key, meaning) in source_keys() {
             let words = self.source.split(|c: char| !c.is_ascii_alphanumeric());

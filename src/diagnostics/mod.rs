@@ -86,7 +86,7 @@ pub struct Diagnostic {
     /// The subject, independent of line numbers: `Deployment/shop/api:spec.replicas`. `None` until it is looked up.
     pub about: Option<String>,
     /// The state relative to a baseline or revision; `None` without a comparison.
-    pub past: Option<BaselineState>,
+    pub(crate) past: Option<BaselineState>,
     /// How bad the fault is. Findings of the same fault have the same measures in the same order.
     pub(crate) measures: Vec<Measure>,
     /// The names that tell the fault from others at its place. If there are none, the title does.
@@ -115,7 +115,7 @@ pub(crate) enum SyntaxKind {
 
 /// The state of a finding relative to a baseline or revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum BaselineState {
+pub(crate) enum BaselineState {
     /// New or changed.
     New,
     /// Listed in the baseline: counted, but does not fail the check.
@@ -213,7 +213,7 @@ impl Diagnostic {
 
     /// Another place that takes part.
     #[must_use]
-    pub fn also(mut self, place: Place, text: impl Into<String>) -> Self {
+    pub(crate) fn also(mut self, place: Place, text: impl Into<String>) -> Self {
         self.related.push(Label {
             place,
             text: text.into(),
@@ -223,7 +223,7 @@ impl Diagnostic {
 
     /// A value that it follows from without showing it, such as one that is a default here.
     #[must_use]
-    pub fn rests_on(mut self, path: Path) -> Self {
+    pub(crate) fn rests_on(mut self, path: Path) -> Self {
         self.rests_on.push(path);
         self
     }

@@ -49,7 +49,8 @@ use crate::state::{Deployed, HAGEN, Loaded, State, Written};
 
 use advice::{RatingAdvice, Remedy};
 use change::RatingBasis;
-pub use change::{Change, ChangeKind, Difference, Hunk, ManifestLine, Risk, RiskRating, SubjectKind};
+pub use change::{Change, ChangeKind, Difference, Risk, RiskRating, SubjectKind};
+pub(crate) use change::{Hunk, ManifestLine};
 #[cfg(feature = "live")]
 pub(crate) use kubernetes::rendered_values;
 pub(crate) use kubernetes::{CLIENT_SIDE, GITOPS};
@@ -58,7 +59,7 @@ pub(crate) use kubernetes::{parse_objects, scalars_equal};
 pub(crate) use live_endpoints::{Reach, is_rendered, reach};
 pub use mask::Masks;
 pub use path::Step;
-pub use times::TimeChange;
+pub(crate) use times::TimeChange;
 
 /// The options of a comparison.
 #[derive(Debug, Clone, Copy)]
@@ -101,7 +102,7 @@ impl Comparison {
     }
 
     /// Whether there was nothing to compare.
-    pub const fn is_nothing(&self) -> bool {
+    pub(crate) const fn is_nothing(&self) -> bool {
         self.same == 0 && self.differences.is_empty()
     }
 

@@ -7,7 +7,7 @@ use std::ops::Range;
 
 /// A lookalike character.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Alike {
+pub(crate) struct Alike {
     /// The byte range.
     pub range: Range<usize>,
     /// A description of the character.
@@ -19,7 +19,7 @@ pub struct Alike {
 impl Alike {
     /// The same in a text that begins so many bytes earlier.
     #[must_use]
-    pub fn behind(mut self, bytes: usize) -> Self {
+    pub(crate) fn behind(mut self, bytes: usize) -> Self {
         self.range = self.range.start + bytes..self.range.end + bytes;
         self
     }
@@ -137,7 +137,7 @@ fn fix_line(line: &str) -> Option<(Alike, String)> {
 }
 
 /// Finds the lookalike that causes a parse error at byte `at`. `stops` returns the 0-based error line of another text.
-pub fn cause(text: &str, at: usize, stops: impl Fn(&str) -> Option<usize>) -> Option<Alike> {
+pub(crate) fn cause(text: &str, at: usize, stops: impl Fn(&str) -> Option<usize>) -> Option<Alike> {
     let line = text.get(..at)?.matches('\n').count();
     let mut nearest = None;
     let mut start = 0;
@@ -156,7 +156,7 @@ pub fn cause(text: &str, at: usize, stops: impl Fn(&str) -> Option<usize>) -> Op
 }
 
 /// Finds a lookalike at either end of a rejected key or value, or after its colon.
-pub fn in_value(text: &str) -> Option<Alike> {
+pub(crate) fn in_value(text: &str) -> Option<Alike> {
     let ends = [text.char_indices().next(), text.char_indices().next_back()];
     let at_end = ends
         .into_iter()
@@ -174,14 +174,14 @@ pub fn in_value(text: &str) -> Option<Alike> {
 }
 
 /// Strips lookalike spaces and quotes from a word, and any value that a lookalike space joined to it.
-pub fn meant(word: &str) -> &str {
+pub(crate) fn meant(word: &str) -> &str {
     let bare = word.trim_matches(|c| is_blank(c) || is_quote(c));
     let cut = bare.split_once(':').filter(|(_, rest)| rest.starts_with(is_blank));
     cut.map_or(bare, |(key, _)| key)
 }
 
 /// Whether a key has a lookalike space at its start or after its colon.
-pub fn is_misread(key: &str) -> bool {
+pub(crate) fn is_misread(key: &str) -> bool {
     key.starts_with(is_blank) || key.split_once(':').is_some_and(|(_, rest)| rest.starts_with(is_blank))
 }
 

@@ -8,7 +8,7 @@ use crate::diagnostics::{Diagnostic, Place, limit, nearest};
 
 /// Applies patches and records their effects, so that a missing field can be traced to its patch.
 #[derive(Debug, Default)]
-pub struct Merge {
+pub(crate) struct Merge {
     /// The problems in the patches.
     pub problems: Vec<Diagnostic>,
     deleted: BTreeMap<Path, Span>,
@@ -39,7 +39,7 @@ fn takes_text_or_map(path: &Path) -> bool {
 
 impl Merge {
     /// Applies a patch: maps are merged, lists and scalars replaced, `null` deletes.
-    pub fn apply(&mut self, base: &mut Node, patch: &Node) {
+    pub(crate) fn apply(&mut self, base: &mut Node, patch: &Node) {
         let start = Span {
             end: base.span.start,
             ..base.span
@@ -120,7 +120,7 @@ impl Merge {
     }
 
     /// Shows in a finding about what is missing where a patch deleted it, or which name the patch could have meant.
-    pub fn explain(&self, problem: &mut Diagnostic) {
+    pub(crate) fn explain(&self, problem: &mut Diagnostic) {
         let missing = match &problem.primary.place {
             Place::Key(path) => Some(path),
             _ => None,
@@ -230,7 +230,7 @@ fn strip_nulls(node: &Node) -> Node {
 }
 
 /// Reports the paths that two unordered overlays set to different values.
-pub fn conflicts(a: &Node, b: &Node, path: &Path, problems: &mut Vec<Diagnostic>) {
+pub(crate) fn conflicts(a: &Node, b: &Node, path: &Path, problems: &mut Vec<Diagnostic>) {
     if let NodeKind::Map(entries) = &a.kind
         && let NodeKind::Map(others) = &b.kind
     {

@@ -2,15 +2,15 @@
 //!
 //! Only this module knows the YAML reader or an offset. Everything else names places by [`Path`].
 
-pub mod alike;
+pub(crate) mod alike;
 pub(crate) mod de;
 pub mod edit;
 mod index;
 pub(crate) mod json;
 mod layout;
 mod loose_yaml;
-pub mod merge;
-pub mod node;
+pub(crate) mod merge;
+pub(crate) mod node;
 pub mod plain;
 pub(crate) mod print;
 pub mod quote;
@@ -21,9 +21,10 @@ pub mod text;
 pub(crate) mod url;
 pub mod yaml;
 
-pub use crate::location::{LineColumn, Path, PathError, Source, Span, Step};
-pub use de::TypeError;
-pub use node::{Node, NodeKind, ScalarType};
+pub(crate) use crate::location::PathError;
+pub use crate::location::{Path, Source, Span, Step};
+pub(crate) use node::ScalarType;
+pub use node::{Node, NodeKind};
 
 use crate::diagnostics::Place;
 

@@ -196,7 +196,7 @@ impl Node {
     }
 
     /// Finds the node at a path, or else its nearest ancestor.
-    pub fn locate(&self, path: &Path) -> Located<'_> {
+    pub(crate) fn locate(&self, path: &Path) -> Located<'_> {
         let mut located = Located {
             node: self,
             key: None,
@@ -231,7 +231,7 @@ impl Node {
 
 /// The result of looking up a path.
 #[derive(Debug, Clone, Copy)]
-pub struct Located<'a> {
+pub(crate) struct Located<'a> {
     /// The value there, or the nearest one above.
     pub node: &'a Node,
     /// The location of the nearest key.

@@ -20,7 +20,7 @@ const PLAIN: [bool; 256] = {
 };
 
 /// Whether a string needs no quotes in either YAML 1.1 or 1.2.
-pub fn yaml_plain(text: &str) -> bool {
+pub(crate) fn yaml_plain(text: &str) -> bool {
     let bytes = text.as_bytes();
     let begins = bytes.first().is_some_and(|b| b.is_ascii_alphabetic() || *b == b'/');
     if !begins || bytes.len() > 1024 || bytes.ends_with(b" ") || bytes.ends_with(b":") {
@@ -50,7 +50,7 @@ pub fn yaml_string(text: &str) -> String {
 }
 
 /// Appends a string as a YAML scalar.
-pub fn push_yaml(text: &str, out: &mut String) {
+pub(crate) fn push_yaml(text: &str, out: &mut String) {
     if yaml_plain(text) {
         return out.push_str(text);
     }

@@ -28,7 +28,7 @@ impl Encoding {
     }
 
     /// Whether it is UTF-16.
-    pub const fn is_wide(self) -> bool {
+    pub(crate) const fn is_wide(self) -> bool {
         matches!(self, Self::Utf16Le | Self::Utf16Be)
     }
 
@@ -51,7 +51,7 @@ impl Encoding {
 
 /// A text of which some bytes belong to another encoding.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Broken {
+pub(crate) struct Broken {
     /// The text, with U+FFFD for what cannot be read.
     pub text: String,
     /// The offset of the first replacement in `text`.
@@ -63,7 +63,7 @@ pub(crate) fn is_gzip(bytes: &[u8]) -> bool {
 }
 
 /// The text of a file, without its byte-order mark.
-pub fn decode(bytes: &[u8]) -> Result<String, Broken> {
+pub(crate) fn decode(bytes: &[u8]) -> Result<String, Broken> {
     let (text, _, is_broken) = encoding_rs::UTF_8.decode(bytes);
     let text = text.into_owned();
     if !is_broken {
@@ -74,7 +74,7 @@ pub fn decode(bytes: &[u8]) -> Result<String, Broken> {
 }
 
 /// A text with line feeds alone, also where a checkout on Windows put a carriage return before each.
-pub fn with_line_feeds(text: String) -> String {
+pub(crate) fn with_line_feeds(text: String) -> String {
     if text.contains('\r') {
         text.replace("\r\n", "\n")
     } else {

@@ -15,7 +15,7 @@ use super::{Source, Span, alike};
 use crate::diagnostics::{Diagnostic, Place, SyntaxKind, limit};
 
 /// The size limit of a file that is not a blueprint.
-pub const BYTES: usize = 64 << 20;
+pub(crate) const BYTES: usize = 64 << 20;
 /// The size limit of a blueprint file: about 15,000 services, whose problems are still reported in seconds.
 pub const BLUEPRINT: usize = 4 << 20;
 /// The most nodes that aliases may add. A string counts once more for every `BYTES_PER_NODE`.
@@ -190,7 +190,7 @@ fn lookalike_error(lookalike: &alike::Alike, file: u32) -> Diagnostic {
 }
 
 /// A file of a blueprint of more than [`BLUEPRINT`].
-pub fn too_large(file: u32) -> Diagnostic {
+pub(crate) fn too_large(file: u32) -> Diagnostic {
     larger_than(BLUEPRINT, file)
 }
 

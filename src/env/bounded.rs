@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 /// Resource limits.
 #[derive(Debug, Clone, Copy)]
-pub struct Bounds {
+pub(crate) struct Bounds {
     /// The time limit.
     pub time: Duration,
     /// The limit on the growth of the process, in bytes. Enforced only on Linux.
@@ -18,7 +18,7 @@ pub struct Bounds {
 
 /// The reason why work was abandoned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum GivenUp {
+pub(crate) enum GivenUp {
     /// The time limit was exceeded.
     Time,
     /// The memory limit was exceeded.
@@ -75,7 +75,7 @@ fn silence_panics() {
 }
 
 /// Does the work, or gives it up.
-pub fn run<T: Send + 'static>(bounds: Bounds, work: impl FnOnce() -> T + Send + 'static) -> Result<T, GivenUp> {
+pub(crate) fn run<T: Send + 'static>(bounds: Bounds, work: impl FnOnce() -> T + Send + 'static) -> Result<T, GivenUp> {
     let (sender, receiver) = sync_channel(1);
     let began = Instant::now();
     let before = resident_bytes();

@@ -6,12 +6,12 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use chrono::{DateTime, NaiveDateTime};
 
 /// The day in UTC, as `2027-06-30`.
-pub fn today() -> String {
+pub(crate) fn today() -> String {
     format_date(seconds() / 86_400)
 }
 
 /// The seconds since 1970: when a comparison was made, which its metrics say.
-pub fn seconds() -> u64 {
+pub(crate) fn seconds() -> u64 {
     now_millis() / 1000
 }
 

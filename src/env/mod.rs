@@ -1,10 +1,11 @@
-//! All contact with files, behind one small trait: the real system in [`os`], one in memory in [`memory`].
+//! All contact with files, behind one small trait: the real system in [`os`], one in memory in `memory`.
 //!
 //! Nothing here knows what the files mean. No operation follows a symbolic link at its last step.
 
-pub mod bounded;
-pub mod clock;
-pub mod memory;
+#[cfg(feature = "rego")]
+pub(crate) mod bounded;
+pub(crate) mod clock;
+pub(crate) mod memory;
 pub mod os;
 pub(crate) mod paths;
 #[cfg(feature = "live")]

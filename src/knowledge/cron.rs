@@ -30,11 +30,11 @@ const SHORT_NAME: usize = 3;
 
 /// A set of times: every combination of its minutes, hours, days of the month, months and days of the week (0 is
 /// Sunday).
-pub type TimeBox = [BTreeSet<u8>; 5];
+pub(crate) type TimeBox = [BTreeSet<u8>; 5];
 
 /// A cron time of five fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Schedule {
+pub(crate) struct Schedule {
     /// The times; no time is in two boxes of a difference, and any one box is enough.
     pub boxes: Vec<TimeBox>,
 }
@@ -42,7 +42,7 @@ pub struct Schedule {
 impl Schedule {
     /// Reads a cron time, which may have names or be a word such as `@daily`. The error says which field is wrong and
     /// how.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let numeric = to_numeric(text)?;
         let words: Vec<&str> = numeric.split_whitespace().collect();
         if words.len() != FIELDS.len() {
@@ -73,7 +73,7 @@ impl Schedule {
     }
 
     /// The longest time between two runs, over four years; `None` for a time that comes at most once in them.
-    pub fn longest_gap(&self) -> Option<Duration> {
+    pub(crate) fn longest_gap(&self) -> Option<Duration> {
         // The minutes of a day on which a set of boxes applies: many days share one.
         let mut by_boxes: BTreeMap<Vec<usize>, Vec<u64>> = BTreeMap::new();
         let mut last = None::<u64>;
@@ -122,7 +122,7 @@ impl Schedule {
 
     /// The times of this one that the other does not have.
     #[must_use]
-    pub fn without(&self, other: &Self) -> Self {
+    pub(crate) fn without(&self, other: &Self) -> Self {
         let mut left = self.boxes.clone();
         for taken in &other.boxes {
             left = left.iter().flat_map(|times| subtract_box(times, taken)).collect();
@@ -311,7 +311,7 @@ fn calendar_days() -> impl Iterator<Item = [u8; 3]> {
 }
 
 /// All values of a field; Sunday is 0 only.
-pub fn full(at: usize) -> BTreeSet<u8> {
+pub(crate) fn full(at: usize) -> BTreeSet<u8> {
     let (_, low, high) = FIELDS[at];
     (low..=if at == WEEKDAY { 6 } else { high }).collect()
 }

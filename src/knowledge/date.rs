@@ -1,7 +1,7 @@
 //! Days of the calendar, as waivers and measured figures write them.
 
 /// Whether a text is a day of the calendar.
-pub fn is_date(text: &str) -> bool {
+pub(crate) fn is_date(text: &str) -> bool {
     // chrono also accepts signs, blanks and missing zeros, but dates are compared as strings.
     text.len() == 10
         && text

@@ -102,7 +102,7 @@ static ADDRESS: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"://[^/\s
 
 /// Finds credentials in `part`, a range of whole lines. Returns sorted byte ranges of `text`. `data` comes from
 /// [`of_secrets`].
-pub fn find(text: &str, part: Range<usize>, data: &[Range<usize>]) -> Vec<Range<usize>> {
+pub(crate) fn find(text: &str, part: Range<usize>, data: &[Range<usize>]) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     let Some(lines) = text.get(part.clone()) else {
         return found;
@@ -349,7 +349,7 @@ fn find_redis_password(line: &str) -> Option<Range<usize>> {
 }
 
 /// The byte ranges of `data` and `stringData` in the Kubernetes Secrets of a text.
-pub fn of_secrets(text: &str) -> Vec<Range<usize>> {
+pub(crate) fn of_secrets(text: &str) -> Vec<Range<usize>> {
     const KIND: &str = "kind: Secret";
     let mut found = Vec::new();
     if !text.contains(KIND) {

@@ -174,7 +174,7 @@ impl Duration {
         self.0.div_ceil(1000)
     }
     /// In whole minutes, rounded up.
-    pub const fn minutes(self) -> u64 {
+    pub(crate) const fn minutes(self) -> u64 {
         self.0.div_ceil(60_000)
     }
     /// In whole days, rounded up.
@@ -193,7 +193,7 @@ impl Duration {
             .map(|days| format!("use `{days}d` if you mean months: `m` stands for minutes"))
     }
     /// In the form of Prometheus, Istio and Go, largest units first, without days: `1h30m`, `24h`, `500ms`.
-    pub fn go(self) -> String {
+    pub(crate) fn go(self) -> String {
         self.format_with(&DURATION_UNITS[1..])
     }
     /// As text for people. Minutes and days begin at two, because timeouts and targets are known as "90 s" and "24 h".
@@ -315,7 +315,7 @@ impl Bytes {
         self.0
     }
     /// In mebibytes, rounded up.
-    pub const fn mebibytes(self) -> u64 {
+    pub(crate) const fn mebibytes(self) -> u64 {
         self.0.div_ceil(1 << 20)
     }
     /// As a Kubernetes quantity, which writes a thousand as `k`.
@@ -357,11 +357,11 @@ impl std::str::FromStr for Bytes {
 
 impl Throughput {
     /// In bytes per hour.
-    pub const fn per_hour(self) -> u64 {
+    pub(crate) const fn per_hour(self) -> u64 {
         self.0
     }
     /// In bytes per second, rounded down.
-    pub const fn per_second(self) -> u64 {
+    pub(crate) const fn per_second(self) -> u64 {
         self.0 / 3600
     }
 }
@@ -458,7 +458,7 @@ impl Percent {
         Self(percent * Self::ONE)
     }
     /// In millionths of a percent.
-    pub const fn micro(self) -> u64 {
+    pub(crate) const fn micro(self) -> u64 {
         self.0
     }
     /// In whole percent, rounded down.
@@ -466,21 +466,21 @@ impl Percent {
         self.0 / Self::ONE
     }
     /// The difference to 100 %, in millionths of a percent: the error budget of an objective.
-    pub const fn complement_micro(self) -> u64 {
+    pub(crate) const fn complement_micro(self) -> u64 {
         (100 * Self::ONE).saturating_sub(self.0)
     }
     /// This share of `count`, rounded up.
-    pub const fn of_ceil(self, count: u64) -> u64 {
+    pub(crate) const fn of_ceil(self, count: u64) -> u64 {
         (count * self.0).div_ceil(100 * Self::ONE)
     }
     /// As an exact decimal fraction: 99.95 % is `0.9995`.
-    pub fn fraction(self) -> String {
+    pub(crate) fn fraction(self) -> String {
         exact_decimal(self.0, 100 * Self::ONE)
     }
 }
 
 /// `parts / whole` as an exact decimal without trailing zeros; `whole` is a power of ten.
-pub fn exact_decimal(parts: u64, whole: u64) -> String {
+pub(crate) fn exact_decimal(parts: u64, whole: u64) -> String {
     let places = whole.ilog10() as usize;
     let text = format!("{}.{:0places$}", parts / whole, parts % whole);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
@@ -522,7 +522,7 @@ impl std::str::FromStr for Percent {
 
 impl Rate {
     /// In events per minute.
-    pub const fn per_minute(self) -> u64 {
+    pub(crate) const fn per_minute(self) -> u64 {
         self.0
     }
 }

@@ -19,7 +19,7 @@ pub(crate) const ROLES: [&str; 9] = [
 ];
 
 /// One condition of a selector.
-pub struct Requirement<'a> {
+pub(crate) struct Requirement<'a> {
     /// The label.
     pub key: &'a str,
     /// The condition on the label.
@@ -27,7 +27,7 @@ pub struct Requirement<'a> {
 }
 
 /// A condition on a label.
-pub enum Test<'a> {
+pub(crate) enum Test<'a> {
     /// One of these values.
     In(Vec<&'a str>),
     /// None of these.

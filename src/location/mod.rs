@@ -3,5 +3,6 @@
 mod path;
 mod span;
 
-pub use path::{Path, PathError, Step};
-pub use span::{LineColumn, Source, Span};
+pub(crate) use path::PathError;
+pub use path::{Path, Step};
+pub use span::{Source, Span};

@@ -101,7 +101,7 @@ impl Source {
 
     /// The range of bytes of the lines that a span touches, with so many lines before and after, and the number of the
     /// first.
-    pub fn window(&self, span: Span, around: usize) -> (std::ops::Range<usize>, usize) {
+    pub(crate) fn window(&self, span: Span, around: usize) -> (std::ops::Range<usize>, usize) {
         let last = self.line_starts().len();
         let line_of = |offset: u32| self.line_starts().partition_point(|start| *start <= offset).max(1);
         let first = line_of(span.start).saturating_sub(around).max(1);

@@ -56,9 +56,10 @@ mod sync_problems;
 mod traffic;
 
 pub use crate::blueprint::programs::Program;
-pub use component::{Component, Flow, Id, Kind, Maker, Peer, Runs, Traffic, Unit};
+pub use component::{Component, Flow, Id, Kind, Maker, Peer, Runs};
+pub(crate) use component::{Traffic, Unit};
 pub(crate) use connections::urls;
-pub use prerequisites::{Layer, Prerequisite};
+pub(crate) use prerequisites::{Layer, Prerequisite};
 pub use problems::problems;
 pub use region::RegionPlan;
 

@@ -13,7 +13,7 @@ use crate::path;
 /// The layer in which a prerequisite is provided.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Layer {
+pub(crate) enum Layer {
     /// At the provider: networks, buckets, roles.
     Infrastructure,
     /// In the cluster: plugins, controllers, operators, storage classes.
@@ -28,7 +28,7 @@ pub enum Layer {
 #[non_exhaustive]
 pub struct Prerequisite {
     /// The layer in which to provide it.
-    pub layer: Layer,
+    pub(crate) layer: Layer,
     /// A short description.
     pub text: String,
     /// The field of the blueprint that asks for it; one of them, if several do.

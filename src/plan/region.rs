@@ -111,7 +111,7 @@ impl<'a> RegionPlan<'a> {
     }
 
     /// The components that come from an item of the blueprint, such as `postgres.main`.
-    pub fn components_of(&self, item: &Path) -> impl Iterator<Item = &Component> {
+    pub(crate) fn components_of(&self, item: &Path) -> impl Iterator<Item = &Component> {
         self.components
             .iter()
             .filter(move |component| component.origin.starts_with(item))
@@ -147,7 +147,7 @@ impl<'a> RegionPlan<'a> {
     }
 
     /// The Kubernetes Secrets that somebody creates, each with its keys and what they hold.
-    pub fn secrets_made_by(&self, maker: Maker) -> BTreeMap<&str, BTreeMap<&str, &str>> {
+    pub(crate) fn secrets_made_by(&self, maker: Maker) -> BTreeMap<&str, BTreeMap<&str, &str>> {
         let mut all: BTreeMap<&str, BTreeMap<&str, &str>> = BTreeMap::new();
         if maker == Maker::ExternalSecrets {
             all.extend(self.fetched_secrets.iter().map(|name| (*name, BTreeMap::new())));

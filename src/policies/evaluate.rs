@@ -13,7 +13,7 @@ use crate::document::Span;
 
 /// The result of an evaluation.
 #[derive(Debug, Clone, Default)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// The findings.
     pub findings: Vec<Diagnostic>,
     /// The number of results that `exception` rules suppressed.
@@ -50,7 +50,7 @@ fn is_blueprint_package(package: &str) -> bool {
 
 impl Policies {
     /// The packages, by name.
-    pub fn namespaces(&self) -> Vec<&str> {
+    pub(crate) fn namespaces(&self) -> Vec<&str> {
         let mut names: Vec<&str> = self.packages.iter().map(|package| package.name.as_str()).collect();
         names.sort_unstable();
         names.dedup();
@@ -58,7 +58,7 @@ impl Policies {
     }
 
     /// The ids of the rules to evaluate, limited to `namespaces` unless that is empty.
-    pub fn ids(&self, namespaces: &[String]) -> Vec<String> {
+    pub(crate) fn ids(&self, namespaces: &[String]) -> Vec<String> {
         self.selected_rules(namespaces)
             .iter()
             .map(|(rule, _)| rule_id(rule))
@@ -79,7 +79,7 @@ impl Policies {
 }
 
 /// Evaluates packages below `hagen` on the blueprint, and all others on objects. Calls `on_rule` before each rule.
-pub fn evaluate(
+pub(crate) fn evaluate(
     policies: &Policies,
     namespaces: &[String],
     subjects: &[Subject],

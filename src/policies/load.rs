@@ -13,7 +13,7 @@ use crate::document::{Document, Node, NodeKind, Source, Span};
 
 /// Policies that are ready to evaluate.
 #[derive(Debug, Clone)]
-pub struct Policies {
+pub(crate) struct Policies {
     pub(super) engine: Engine,
     pub(super) document: Document,
     pub(super) packages: Vec<RegoPackage>,
@@ -49,7 +49,7 @@ impl RegoRule {
 
 /// Errors in policies, with the sources that they refer to.
 #[derive(Debug, Clone)]
-pub struct Problems {
+pub(crate) struct Problems {
     /// The policies.
     pub document: Document,
     /// The errors.
@@ -57,7 +57,7 @@ pub struct Problems {
 }
 
 /// Loads policies, given as file name and text, and their data. Reports all errors at once.
-pub fn load(texts: Vec<(String, String)>, data: Vec<serde_json::Value>) -> Result<Policies, Box<Problems>> {
+pub(crate) fn load(texts: Vec<(String, String)>, data: Vec<serde_json::Value>) -> Result<Policies, Box<Problems>> {
     let sources: Vec<Source> = texts.into_iter().map(|(name, text)| Source::new(name, text)).collect();
     let root = Node {
         span: Span::default(),

@@ -10,7 +10,7 @@
 mod evaluate;
 mod finding;
 mod guards;
-pub mod limits;
+pub(crate) mod limits;
 mod load;
 mod messages;
 mod recursion;
@@ -19,7 +19,10 @@ mod scan;
 mod subject;
 mod unit;
 
-pub use evaluate::{Outcome, evaluate};
-pub use load::{Policies, Problems, load};
-pub use subject::{Subject, model, objects, written};
-pub use unit::{Test, Verdict, test};
+pub(crate) use evaluate::{Outcome, evaluate};
+pub(crate) use load::Policies;
+pub(crate) use load::{Problems, load};
+pub(crate) use subject::Subject;
+pub(crate) use subject::{model, objects, written};
+pub(crate) use unit::test;
+pub(crate) use unit::{Test, Verdict};

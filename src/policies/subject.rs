@@ -9,7 +9,7 @@ use crate::render::{ArtifactKind, ArtifactSet};
 
 /// An input of policies.
 #[derive(Debug, Clone)]
-pub struct Subject {
+pub(crate) struct Subject {
     /// The value: `input`.
     pub(super) input: Value,
     /// The location for its findings.
@@ -28,7 +28,7 @@ pub(super) struct SubjectObject {
 }
 
 /// The input of packages below `hagen`: the resolved blueprint, as `validate --resolved --format json` prints it.
-pub fn model(blueprint: &Blueprint, document: &Document) -> Subject {
+pub(crate) fn model(blueprint: &Blueprint, document: &Document) -> Subject {
     let input = Value::from(resolved::json(blueprint, document));
     Subject {
         input,
@@ -39,7 +39,7 @@ pub fn model(blueprint: &Blueprint, document: &Document) -> Subject {
 
 /// Every object of Kubernetes among rendered files. A finding about it belongs to the part of the blueprint that its
 /// file comes from first.
-pub fn objects(files: &ArtifactSet) -> Result<Vec<Subject>, String> {
+pub(crate) fn objects(files: &ArtifactSet) -> Result<Vec<Subject>, String> {
     let mut subjects = Vec::new();
     for artifact in files
         .values()
@@ -61,7 +61,7 @@ pub fn objects(files: &ArtifactSet) -> Result<Vec<Subject>, String> {
 }
 
 /// An object of Kubernetes that somebody wrote, in a file of that name.
-pub fn written(node: &Node, file: &str) -> Option<Subject> {
+pub(crate) fn written(node: &Node, file: &str) -> Option<Subject> {
     let name = node.get("metadata").and_then(|metadata| metadata.get("name"));
     object_subject(plain::json(node), file, Place::Span(name.unwrap_or(node).span))
 }

@@ -8,7 +8,7 @@ use super::messages;
 
 /// The outcome of a test.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Verdict {
+pub(crate) enum Verdict {
     /// The test passed.
     Passed,
     /// The test failed, with the evaluation error if there was one.
@@ -19,7 +19,7 @@ pub enum Verdict {
 
 /// A test.
 #[derive(Debug, Clone)]
-pub struct Test {
+pub(crate) struct Test {
     /// The rule's path: `main.test_denies_latest`.
     pub name: String,
     /// The file that declares it.
@@ -33,7 +33,7 @@ pub struct Test {
 }
 
 /// Runs every test, and returns the results by file and line. Calls `on_test` before each.
-pub fn test(policies: &Policies, on_test: impl Fn(&str)) -> Vec<Test> {
+pub(crate) fn test(policies: &Policies, on_test: impl Fn(&str)) -> Vec<Test> {
     let is_test = |name: &str| name.starts_with("test_") || name.starts_with("todo_test_");
     let mut tests: Vec<Test> = policies
         .find_rules(is_test)

@@ -35,7 +35,7 @@ pub enum Phase {
 
 impl Phase {
     /// The value for `--phase`.
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Failover => "failover",
             Self::Rebuild => "rebuild",

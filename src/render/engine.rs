@@ -158,7 +158,7 @@ impl Engine {
     }
 
     /// Renders a template with a ready context.
-    pub fn render_context(&self, template: &str, context: &Context) -> Result<String, TemplateError> {
+    pub(crate) fn render_context(&self, template: &str, context: &Context) -> Result<String, TemplateError> {
         let fail = |message: String| TemplateError {
             template: template.to_owned(),
             message,
@@ -213,7 +213,7 @@ fn with_includes(template: &str) -> BTreeMap<&'static str, &'static str> {
 }
 
 /// The paths of the templates of the program.
-pub fn embedded_paths() -> impl Iterator<Item = &'static str> {
+pub(crate) fn embedded_paths() -> impl Iterator<Item = &'static str> {
     EMBEDDED.iter().map(|(path, _)| *path)
 }
 

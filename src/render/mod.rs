@@ -1,10 +1,10 @@
 //! From the plan to files.
 //!
 //! A target (a module here) says which files there are: their path, kind, template, context and the parts of the
-//! blueprint that they come from. It pushes them into [`Jobs`], which renders them, in parallel, for an
+//! blueprint that they come from. It pushes them into `Jobs`, which renders them, in parallel, for an
 //! [`ArtifactSet`]. Templates hold no logic beyond `for` and `if` on ready-made values.
 
-pub mod artifact;
+pub(crate) mod artifact;
 pub mod engine;
 pub mod quote;
 pub mod yaml;
@@ -47,9 +47,12 @@ pub(crate) use kubernetes::{adopted_objects, blocks};
 pub(crate) use runbooks::{datastore_restore_runbook, general_restore_runbook};
 
 pub use crate::plan::problems;
-pub use artifact::{Artifact, ArtifactKind, ArtifactSet, Family, Install, Object};
-pub use engine::{Engine, TemplateError};
-pub use jobs::{File, Job, Jobs, Renderer};
+pub(crate) use artifact::Install;
+pub use artifact::{Artifact, ArtifactKind, ArtifactSet, Family, Object};
+pub use engine::Engine;
+pub(crate) use engine::TemplateError;
+pub(crate) use jobs::Jobs;
+pub use jobs::{File, Job, Renderer};
 pub(crate) use selection::FileScope;
 pub use selection::Selection;
 

@@ -5,7 +5,8 @@
 
 use std::io::{Error, Result, Write};
 
-pub use crate::document::quote::{push_yaml, yaml_plain, yaml_string};
+pub use crate::document::quote::yaml_string;
+pub(crate) use crate::document::quote::{push_yaml, yaml_plain};
 
 fn reject_value<T>(syntax: &str, value: &str) -> Result<T> {
     Err(Error::other(format!(
@@ -68,7 +69,7 @@ pub fn redis(text: &str, out: &mut dyn Write) -> Result<()> {
 }
 
 /// A word of haproxy.cfg.
-pub fn haproxy(text: &str, out: &mut dyn Write) -> Result<()> {
+pub(crate) fn haproxy(text: &str, out: &mut dyn Write) -> Result<()> {
     if text.is_empty()
         || text
             .chars()
@@ -80,7 +81,7 @@ pub fn haproxy(text: &str, out: &mut dyn Write) -> Result<()> {
 }
 
 /// A word of a systemd unit.
-pub fn systemd(text: &str, out: &mut dyn Write) -> Result<()> {
+pub(crate) fn systemd(text: &str, out: &mut dyn Write) -> Result<()> {
     if text.is_empty()
         || text
             .chars()

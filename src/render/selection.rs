@@ -38,14 +38,14 @@ pub struct Selection {
 
 impl Selection {
     /// Whether a file is picked.
-    pub fn picks(&self, family: Family, region: Option<&str>) -> bool {
+    pub(crate) fn picks(&self, family: Family, region: Option<&str>) -> bool {
         (self.only.is_empty() || self.only.contains(&family))
             && !self.skip.contains(&family)
             && (self.regions.is_empty() || region.is_some_and(|r| self.regions.iter().any(|picked| picked == r)))
     }
 
     /// Whether a file is picked by what it is: a kustomization goes with any part that has objects of Kubernetes.
-    pub fn picks_file(&self, kind: ArtifactKind, family: Family, region: Option<&str>) -> bool {
+    pub(crate) fn picks_file(&self, kind: ArtifactKind, family: Family, region: Option<&str>) -> bool {
         match kind {
             ArtifactKind::Kustomization => OBJECT_FAMILIES.into_iter().any(|family| self.picks(family, region)),
             _ => self.picks(family, region),
@@ -60,7 +60,7 @@ impl Selection {
     }
 
     /// Whether something may be left out.
-    pub fn is_partial(&self) -> bool {
+    pub(crate) fn is_partial(&self) -> bool {
         !(self.only.is_empty() && self.skip.is_empty() && self.regions.is_empty())
     }
 }

@@ -80,7 +80,7 @@ fn is_literal(text: &str) -> bool {
 
 /// A text as a literal block (`|`) whose lines are indented by `indent` blanks, or as a quoted scalar where that cannot
 /// hold it.
-pub fn literal(text: &str, indent: usize) -> String {
+pub(crate) fn literal(text: &str, indent: usize) -> String {
     let mut out = String::with_capacity(text.len() + 16);
     push_literal(&mut out, text, indent);
     out

@@ -9,7 +9,7 @@ use crate::document::{Document, Path};
 use crate::path;
 
 /// The sum at the primary, then what clients may open at the pools.
-pub fn text(budget: &Budget<'_>, document: &Document) -> String {
+pub(crate) fn text(budget: &Budget<'_>, document: &Document) -> String {
     let name = &budget.cluster.name;
     let at = path!["postgres", name];
     let pool = at.key("pool");

@@ -1,14 +1,14 @@
 //! Formats findings, with one function per output format. No other module formats a finding.
 
 pub(crate) mod assess;
-pub mod budget;
+pub(crate) mod budget;
 mod concise;
 pub(crate) mod coverage;
 pub mod diff;
 mod fit;
 mod github;
 mod gitlab;
-pub mod graph;
+pub(crate) mod graph;
 mod human;
 mod json;
 mod junit;
@@ -27,7 +27,7 @@ pub(crate) use markdown::render as check_comment;
 pub(crate) use place::hash_parts;
 #[cfg(feature = "live")]
 pub(crate) use place::sanitize_json;
-pub use place::{one_line, sanitize_message};
+pub(crate) use place::{one_line, sanitize_message};
 
 use self::coverage::LocatedGap;
 use crate::diagnostics::{BaselineState, Diagnostic, Level};
@@ -119,7 +119,7 @@ pub fn with(sections: &[Section<'_>], field: &str, value: serde_json::Value) -> 
 
 /// The number of locations that human-readable reports list per group. Machine-readable formats list all.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Places {
+pub(crate) enum Places {
     /// The first few, with the number of the others.
     Few,
     /// All.

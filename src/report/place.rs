@@ -75,7 +75,7 @@ pub(crate) fn is_unsafe_char(c: char) -> bool {
 }
 
 /// Escapes line breaks and other control characters as in a Rust string, so that the text stays on one line.
-pub fn one_line(text: &str) -> String {
+pub(crate) fn one_line(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
         if is_unsafe_char(c) {
@@ -89,7 +89,7 @@ pub fn one_line(text: &str) -> String {
 
 /// Escapes a multi-line message for logs. A line that starts with `::` or `##`, even after spaces, gets a prefix so
 /// that GitHub and Azure runners do not execute it as a command.
-pub fn sanitize_message(text: &str) -> String {
+pub(crate) fn sanitize_message(text: &str) -> String {
     let is_command = |line: &str| line.trim_start().starts_with("::") || line.trim_start().starts_with("##");
     let shown = |line: &str| format!("{}{}", if is_command(line) { "| " } else { "" }, one_line(line));
     text.lines().map(shown).collect::<Vec<_>>().join("\n")

@@ -52,7 +52,7 @@ pub fn explain(rule: &Rule) -> String {
 }
 
 /// Explains an entry of facts.txt that has no rule, and what covers it instead, for `hagen explain`.
-pub fn explain_elsewhere(group: Group, entry: &Elsewhere) -> String {
+pub(crate) fn explain_elsewhere(group: Group, entry: &Elsewhere) -> String {
     let mut out = format!("{}\n    no rule finds this\n\ngroup:    {}\n", entry.id, group.name());
     let _ = writeln!(out, "why:      {}: {}", entry.why.name(), entry.why.meaning());
     let _ = writeln!(out, "          {}", entry.note);

@@ -23,7 +23,7 @@ const IDENTITY_KEYS: [&str; 11] = [
 
 /// An index of document trees by source position.
 #[derive(Default)]
-pub struct Trees<'a> {
+pub(crate) struct Trees<'a> {
     /// By the index of their file, in the order in which they begin; of two that begin together the longer one is
     /// first.
     files: BTreeMap<u32, Vec<NestedTree<'a>>>,
@@ -37,7 +37,7 @@ struct NestedTree<'a> {
 
 impl<'a> Trees<'a> {
     /// Trees of files, in any order.
-    pub fn of(nodes: impl Iterator<Item = &'a Node>) -> Self {
+    pub(crate) fn of(nodes: impl Iterator<Item = &'a Node>) -> Self {
         let mut files: BTreeMap<u32, Vec<NestedTree<'a>>> = BTreeMap::new();
         for node in nodes {
             files
@@ -85,7 +85,7 @@ impl<'a> Trees<'a> {
 }
 
 /// Sets the subject of each finding in hand-written files that has none yet.
-pub fn in_files(trees: &Trees<'_>, findings: &mut [Diagnostic]) {
+pub(crate) fn in_files(trees: &Trees<'_>, findings: &mut [Diagnostic]) {
     for finding in findings {
         if let Place::Span(span) = finding.primary.place {
             finding.about.get_or_insert_with(|| trees.subject_at(span));
@@ -94,7 +94,7 @@ pub fn in_files(trees: &Trees<'_>, findings: &mut [Diagnostic]) {
 }
 
 /// Sets the subject of each finding in a blueprint.
-pub fn in_blueprint(document: &Document, findings: &mut [Diagnostic]) {
+pub(crate) fn in_blueprint(document: &Document, findings: &mut [Diagnostic]) {
     for finding in findings {
         finding.about = Some(match &finding.primary.place {
             Place::Value(path) | Place::Key(path) => subject_at_path(&document.root, path),

@@ -19,7 +19,7 @@ const HEADER: &str = "# Findings of `hagen check` that were there when this was 
 
 /// The identity of a finding across runs.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Entry {
+pub(crate) struct Entry {
     /// The file, with `/` between its directories.
     pub file: String,
     /// The rule id.
@@ -30,7 +30,7 @@ pub struct Entry {
 
 impl Entry {
     /// Creates the entry for a finding in `file`.
-    pub fn of(finding: &Diagnostic, file: String) -> Self {
+    pub(crate) fn of(finding: &Diagnostic, file: String) -> Self {
         Self {
             file,
             rule: finding.id.to_string(),
@@ -50,7 +50,7 @@ struct Occurrences {
 
 /// The inputs of one run. Rules compare files with each other, so different inputs yield different findings.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Run {
+pub(crate) struct Run {
     /// Whether it looked at hand-written files; otherwise at a blueprint.
     pub in_files: bool,
     /// The files and directories that it was given, with `/` between their parts.
@@ -83,7 +83,7 @@ impl Run {
 
 /// The findings that were there before.
 #[derive(Debug, Clone, Default)]
-pub struct Baseline {
+pub(crate) struct Baseline {
     seen: BTreeMap<Entry, Occurrences>,
     /// The runs that produced the findings; empty if an older hagen wrote the file.
     pub runs: BTreeSet<Run>,
@@ -91,7 +91,7 @@ pub struct Baseline {
 
 /// An error in parsing a baseline.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Broken {
+pub(crate) enum Broken {
     /// The file is empty.
     Empty,
     /// The file is not a baseline.
@@ -106,13 +106,13 @@ pub enum Broken {
 
 impl Baseline {
     /// Reads the text of a file.
-    pub fn parse(text: &str) -> Result<Self, Broken> {
+    pub(crate) fn parse(text: &str) -> Result<Self, Broken> {
         Self::parse_lines(text, false)
     }
 
     /// Parses a file that is about to be rewritten, keeping both sides of merge conflicts. Fails if it is not a
     /// baseline, so that it is not overwritten.
-    pub fn salvage(text: &str) -> Result<Self, Broken> {
+    pub(crate) fn salvage(text: &str) -> Result<Self, Broken> {
         if text.trim().is_empty() {
             Ok(Self::default())
         } else {
@@ -156,7 +156,7 @@ impl Baseline {
     }
 
     /// Serializes the baseline deterministically.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let line = |(entry, seen): (&Entry, &Occurrences)| {
             let about = if entry.about.is_empty() {
                 "-".to_owned()
@@ -182,12 +182,12 @@ impl Baseline {
     }
 
     /// Adds a finding.
-    pub fn add(&mut self, entry: Entry) {
+    pub(crate) fn add(&mut self, entry: Entry) {
         self.seen.entry(entry).or_default().count += 1;
     }
 
     /// Merges the selected entries of `other`, keeping the larger count where both have one.
-    pub fn keep(&mut self, other: Self, include: impl Fn(&Entry) -> bool) {
+    pub(crate) fn keep(&mut self, other: Self, include: impl Fn(&Entry) -> bool) {
         for (entry, former) in other.seen.into_iter().filter(|(entry, _)| include(entry)) {
             let seen = self.seen.entry(entry).or_default();
             if former.count + former.messages.len() > seen.count + seen.messages.len() {
@@ -197,17 +197,17 @@ impl Baseline {
     }
 
     /// The number of findings.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.seen.values().map(|seen| seen.count + seen.messages.len()).sum()
     }
 
     /// Whether there are no findings.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.seen.is_empty()
     }
 
     /// The entries that are left.
-    pub fn entries(&self) -> impl Iterator<Item = &Entry> {
+    pub(crate) fn entries(&self) -> impl Iterator<Item = &Entry> {
         self.seen.keys()
     }
 
@@ -229,7 +229,7 @@ impl Baseline {
 }
 
 /// A finding to compare with a baseline.
-pub struct Held<'a> {
+pub(crate) struct Held<'a> {
     /// The finding.
     pub finding: &'a mut Diagnostic,
     /// The finding's identity.
@@ -240,7 +240,12 @@ pub struct Held<'a> {
 
 /// Marks known findings and leaves only stale entries in the baseline. A missing file counts as renamed if another has
 /// the same findings on the same objects.
-pub fn compare(baseline: &mut Baseline, held: &mut [Held<'_>], state: BaselineState, is_gone: impl Fn(&str) -> bool) {
+pub(crate) fn compare(
+    baseline: &mut Baseline,
+    held: &mut [Held<'_>],
+    state: BaselineState,
+    is_gone: impl Fn(&str) -> bool,
+) {
     let mut unknown = Vec::new();
     for candidate in held {
         if baseline.take(&candidate.entry, &candidate.said) {
@@ -277,12 +282,12 @@ pub fn compare(baseline: &mut Baseline, held: &mut [Held<'_>], state: BaselineSt
 }
 
 /// Whether an entry belongs to a Rego rule, which cannot be re-evaluated without its policy.
-pub fn is_rego(entry: &Entry) -> bool {
+pub(crate) fn is_rego(entry: &Entry) -> bool {
     policy::is_rego(&entry.rule)
 }
 
 /// Whether an id reports an unreadable file. Such a finding hides all others in the file, so it is never recorded.
-pub fn is_unreadable(rule: &str) -> bool {
+pub(crate) fn is_unreadable(rule: &str) -> bool {
     matches!(rule, "BP001" | "BP002" | crate::diagnostics::limit::STOPPED)
 }
 

@@ -96,7 +96,7 @@ pub fn find(id: &str) -> Option<(Group, Elsewhere)> {
 
 impl Elsewhere {
     /// The corresponding id in facts.txt: `R-RT-07`.
-    pub fn fact(&self) -> Option<String> {
+    pub(crate) fn fact(&self) -> Option<String> {
         let (prefix, number) = self.id.split_at_checked(2)?;
         Some(format!("R-{prefix}-{:02}", number.parse::<u32>().ok()?))
     }

@@ -1,17 +1,17 @@
 //! Rules that find valid but harmful configuration. Each has its own file in its family's directory.
 //!
-//! A rule sees the resolved blueprint, or hand-written or rendered files. It uses no clock or I/O. [`policy`] applies
+//! A rule sees the resolved blueprint, or hand-written or rendered files. It uses no clock or I/O. `policy` applies
 //! configured levels and waivers afterwards.
 
-pub mod about;
+pub(crate) mod about;
 mod adopted;
-pub mod baseline;
+pub(crate) mod baseline;
 pub mod elsewhere;
 mod evidence;
 pub(crate) mod level;
 mod measure;
 mod merged_clusters;
-pub mod policy;
+pub(crate) mod policy;
 mod rego_ids;
 pub mod rendered;
 pub(crate) mod revision;
@@ -20,7 +20,7 @@ mod snapshot_advice;
 mod spelling;
 mod stores;
 mod view;
-pub mod waiver;
+pub(crate) mod waiver;
 
 mod alerts;
 mod backup;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-pub use super::rego_ids::{OWN, is_rego};
+pub(crate) use super::rego_ids::OWN;
+pub(crate) use super::rego_ids::is_rego;
 use super::{Group, find, waiver};
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::{Policy, PolicyLevel};
@@ -12,7 +13,7 @@ use crate::path;
 
 /// The policy options from the command line.
 #[derive(Debug, Clone, Default)]
-pub struct Flags {
+pub(crate) struct Flags {
     /// The lowest level that fails; the blueprint's `policy.failOn` when it is not given.
     pub fail_on: Option<PolicyLevel>,
     /// Levels by rule id or group; the last one counts.
@@ -26,7 +27,7 @@ pub struct Flags {
 
 /// The result of applying a policy.
 #[derive(Debug, Clone)]
-pub struct Verdict {
+pub(crate) struct Verdict {
     /// The findings that are reported, with their levels; the waived ones among them.
     pub findings: Vec<Diagnostic>,
     /// Diagnostics for unused waivers, which another environment may still need.
@@ -50,7 +51,7 @@ const WAIVABLE_ERRORS: [&str; 10] = [
 ];
 
 /// Whether a finding means that the blueprint cannot be used: no waiver or rule level changes that.
-pub fn is_fixed(finding: &Diagnostic) -> bool {
+pub(crate) fn is_fixed(finding: &Diagnostic) -> bool {
     finding.level == Level::Error
         && registry::find(&finding.id).is_some()
         && !WAIVABLE_ERRORS.contains(&finding.id.as_ref())
@@ -58,7 +59,7 @@ pub fn is_fixed(finding: &Diagnostic) -> bool {
 
 /// The impact of a finding, worst first. Orders the findings within a level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Cost {
+pub(crate) enum Cost {
     /// The file or blueprint is rejected.
     Refused,
     /// Data loss.
@@ -70,7 +71,7 @@ pub enum Cost {
 }
 
 /// Estimates a finding's impact from its rule's family.
-pub fn cost(finding: &Diagnostic) -> Cost {
+pub(crate) fn cost(finding: &Diagnostic) -> Cost {
     if is_fixed(finding) {
         return Cost::Refused;
     }
@@ -91,7 +92,7 @@ fn is_known(name: &str) -> bool {
 }
 
 /// The group of security rules from all families.
-pub const SECURITY: &str = "security";
+pub(crate) const SECURITY: &str = "security";
 
 /// Whether a name is a Rego rule's id or one of its parent packages.
 fn matches_rego_id(name: &str, id: &str) -> bool {
@@ -114,7 +115,7 @@ fn suggest_name(name: &str) -> String {
 }
 
 /// Returns a message and a hint if a level flag names an unknown rule or group.
-pub fn unknown(flags: &Flags) -> Option<(String, String)> {
+pub(crate) fn unknown(flags: &Flags) -> Option<(String, String)> {
     if let Some((name, _)) = flags.levels.iter().find(|(name, _)| !is_known(name)) {
         return Some((
             format!("there is no rule or group `{}`", name.escape_debug()),
@@ -130,13 +131,13 @@ pub fn unknown(flags: &Flags) -> Option<(String, String)> {
 }
 
 /// Returns an error if `name` is not a rule or group.
-pub fn misnamed(place: Place, name: &str) -> Option<Diagnostic> {
+pub(crate) fn misnamed(place: Place, name: &str) -> Option<Diagnostic> {
     let title = format!("there is no rule or group `{}`", name.escape_debug());
     (!is_known(name)).then(|| Diagnostic::error("BP171", place, title).fix(suggest_name(name)))
 }
 
 /// Reports unknown rule names and invalid dates in a blueprint's policy.
-pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
+pub(crate) fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let policy = &blueprint.spec.policy;
     let mut problems = Vec::new();
     let mut name = |place: Place, name: &str| {
@@ -169,7 +170,7 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
 }
 
 /// Ranks the names that match a rule: an id beats a group, a group beats `security`, and the longer Rego name wins.
-pub fn precision(name: &str) -> impl Ord + use<> {
+pub(crate) fn precision(name: &str) -> impl Ord + use<> {
     (
         name != SECURITY,
         Group::ALL.iter().all(|group| group.name() != name),
@@ -178,7 +179,7 @@ pub fn precision(name: &str) -> impl Ord + use<> {
 }
 
 /// Attributes a level set by the flag `name` to `place`, where that flag was configured.
-pub fn credit(finding: &mut Diagnostic, name: &str, place: &str) {
+pub(crate) fn credit(finding: &mut Diagnostic, name: &str, place: &str) {
     finding.decided = finding
         .decided
         .take()
@@ -233,7 +234,7 @@ pub(super) fn is_raised_to_error(rule: &super::Rule, policy: &Policy, flags: &Fl
 }
 
 /// The findings with their configured levels; without those that are turned off.
-pub fn leveled(
+pub(crate) fn leveled(
     policy: &Policy,
     document: &Document,
     flags: &Flags,
@@ -270,7 +271,7 @@ pub fn leveled(
 }
 
 /// Applies the configured levels and waivers.
-pub fn apply(policy: &Policy, document: &Document, flags: &Flags, found: Vec<Diagnostic>) -> Verdict {
+pub(crate) fn apply(policy: &Policy, document: &Document, flags: &Flags, found: Vec<Diagnostic>) -> Verdict {
     apply_with_levels(policy, document, flags, found, |found| {
         leveled(policy, document, flags, found)
     })
@@ -297,7 +298,7 @@ pub(crate) fn apply_with_levels(
 }
 
 /// Whether one of the findings fails the check.
-pub fn fails(policy: &Policy, flags: &Flags, findings: &[Diagnostic]) -> bool {
+pub(crate) fn fails(policy: &Policy, flags: &Flags, findings: &[Diagnostic]) -> bool {
     let fail_on = flags.fail_on.unwrap_or(policy.fail_on);
     findings
         .iter()
@@ -305,7 +306,7 @@ pub fn fails(policy: &Policy, flags: &Flags, findings: &[Diagnostic]) -> bool {
 }
 
 /// Whether a level is at or above the one that fails.
-pub const fn reaches(level: Level, fail_on: PolicyLevel) -> bool {
+pub(crate) const fn reaches(level: Level, fail_on: PolicyLevel) -> bool {
     match fail_on {
         PolicyLevel::Off => false,
         PolicyLevel::Info => true,
@@ -315,7 +316,7 @@ pub const fn reaches(level: Level, fail_on: PolicyLevel) -> bool {
 }
 
 /// Formats a field with its location: `policy.levels.PG007 (blueprint.yaml:310)`.
-pub fn place(document: &Document, path: &Path) -> String {
+pub(crate) fn place(document: &Document, path: &Path) -> String {
     let span = document.span(&Place::Key(path.clone()));
     document.sources.get(span.file as usize).map_or_else(
         || format!("`{path}`"),

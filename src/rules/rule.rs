@@ -131,7 +131,7 @@ impl Rule {
     }
 
     /// The documentation, taken from the head comment of the rule's file.
-    pub fn doc(&self) -> &'static str {
+    pub(crate) fn doc(&self) -> &'static str {
         let file = format!("{}/{}", self.group.name(), self.name);
         let found = DOCS.binary_search_by(|(name, _)| (*name).cmp(file.as_str()));
         found.map_or("", |at| DOCS[at].1)

@@ -46,7 +46,7 @@ pub struct View<'a> {
 }
 
 impl<'a> View<'a> {
-    pub fn new(files: &'a FileSet) -> Self {
+    pub(crate) fn new(files: &'a FileSet) -> Self {
         Self {
             file_set: files,
             prometheus_rules: OnceLock::new(),
@@ -88,11 +88,11 @@ impl<'a> View<'a> {
     }
 
     /// All alerting rules whose expression can be read.
-    pub fn alerts(&self) -> &[Alert<'a>] {
+    pub(crate) fn alerts(&self) -> &[Alert<'a>] {
         &self.prometheus_rules().alerts
     }
 
-    pub fn prometheus_rules(&self) -> &PrometheusRules<'a> {
+    pub(crate) fn prometheus_rules(&self) -> &PrometheusRules<'a> {
         self.prometheus_rules
             .get_or_init(|| PrometheusRules::from_files(self.file_set))
     }
@@ -114,7 +114,7 @@ impl<'a> View<'a> {
     }
 
     /// The pods of all namespaces.
-    pub fn cluster(&self) -> &Cluster<'a> {
+    pub(crate) fn cluster(&self) -> &Cluster<'a> {
         self.cluster.get_or_init(|| Cluster::read(self.file_set))
     }
 
@@ -177,18 +177,18 @@ impl<'a> View<'a> {
     }
 
     /// The complete workloads and their patches.
-    pub fn workloads(&self) -> &Workloads<'a> {
+    pub(crate) fn workloads(&self) -> &Workloads<'a> {
         self.workloads
             .get_or_init(|| Workloads::read(self.file_set, Arc::clone(self.places())))
     }
 
     /// The builds of each file, and the nearness of files.
-    pub fn places(&self) -> &Arc<Places> {
+    pub(crate) fn places(&self) -> &Arc<Places> {
         self.places.get_or_init(|| Arc::new(Places::from_files(self.file_set)))
     }
 
     /// The scripts that make or remove backups.
-    pub fn scripts(&self) -> &[Script<'a>] {
+    pub(crate) fn scripts(&self) -> &[Script<'a>] {
         self.scripts.get_or_init(|| backup_scripts(self.file_set))
     }
 }

@@ -7,7 +7,7 @@ use super::{find, rego_ids};
 use crate::blueprint::raw;
 use crate::diagnostics::{Diagnostic, Place, Waived, limit, nearest, registry};
 use crate::document::{Document, Node, NodeKind, Path, Source, Span};
-pub use crate::knowledge::date::is_date;
+pub(crate) use crate::knowledge::date::is_date;
 use crate::path;
 
 /// The prefix of a waiver comment.
@@ -29,7 +29,7 @@ enum WaiverScope {
 
 /// A waiver, wherever it is written.
 #[derive(Debug, Clone)]
-pub struct Waiver {
+pub(crate) struct Waiver {
     rule: String,
     scope: WaiverScope,
     waived: Waived,
@@ -37,7 +37,7 @@ pub struct Waiver {
 }
 
 /// All waivers of a document: those of `policy.waive`, then those in comments; and what is wrong with the comments.
-pub fn all(policy: &raw::Policy, document: &Document) -> (Vec<Waiver>, Vec<Diagnostic>) {
+pub(crate) fn all(policy: &raw::Policy, document: &Document) -> (Vec<Waiver>, Vec<Diagnostic>) {
     let mut waivers = Vec::new();
     let mut problems = Vec::new();
     for (index, written) in policy.waive.iter().enumerate() {
@@ -202,7 +202,7 @@ fn collect_scalar_spans(node: &Node, file: u32, spans: &mut Vec<Span>) {
 
 /// Lists the scalars that contain the waiver prefix and so are not comments. Skips multi-line ones, which may be
 /// embedded files with real comments.
-pub fn texts<'a>(trees: impl Iterator<Item = &'a Node>, sources: &[Source]) -> Node {
+pub(crate) fn texts<'a>(trees: impl Iterator<Item = &'a Node>, sources: &[Source]) -> Node {
     fn collect_marked(node: &Node, sources: &[Source], found: &mut Vec<Node>) {
         match &node.kind {
             NodeKind::Scalar(scalar) if scalar.text.contains(MARK) => {
@@ -341,7 +341,7 @@ fn parse_waiver(text: &str) -> Result<(String, Waived), String> {
 
 impl Waiver {
     /// The id of the rule that it is for.
-    pub fn rule(&self) -> &str {
+    pub(crate) fn rule(&self) -> &str {
         &self.rule
     }
 }
@@ -427,7 +427,7 @@ impl WaivableFindings {
 
 /// Diagnostics about the waivers themselves.
 #[derive(Debug, Default)]
-pub struct WaiverReport {
+pub(crate) struct WaiverReport {
     /// Expired waivers that still match a finding.
     pub ended: Vec<Diagnostic>,
     /// Waivers that match no finding.
@@ -436,7 +436,7 @@ pub struct WaiverReport {
 
 /// Marks the findings that are waived on `today`, and reports expired and unused waivers. A `fixed` finding makes the
 /// blueprint unusable and cannot be waived.
-pub fn apply(
+pub(crate) fn apply(
     waivers: &mut [Waiver],
     document: &Document,
     today: &str,

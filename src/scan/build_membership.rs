@@ -7,13 +7,13 @@ use super::kustomize::Kustomize;
 
 /// The Kustomize builds of a file set.
 #[derive(Debug, Default)]
-pub struct Places {
+pub(crate) struct Places {
     /// The indices of the builds that include each file.
     built: BTreeMap<u32, BTreeSet<usize>>,
 }
 
 impl Places {
-    pub fn from_files(file_set: &FileSet) -> Self {
+    pub(crate) fn from_files(file_set: &FileSet) -> Self {
         let mut built: BTreeMap<u32, BTreeSet<usize>> = BTreeMap::new();
         let builds = Kustomize::from_files(file_set).root_builds();
         for (number, files) in builds.into_iter().enumerate() {
@@ -25,17 +25,17 @@ impl Places {
     }
 
     /// Whether a Kustomization leads to a file.
-    pub fn is_built(&self, file: u32) -> bool {
+    pub(crate) fn is_built(&self, file: u32) -> bool {
         self.built.contains_key(&file)
     }
 
     /// The numbers of the builds that a file is part of.
-    pub fn builds(&self, file: u32) -> impl Iterator<Item = usize> {
+    pub(crate) fn builds(&self, file: u32) -> impl Iterator<Item = usize> {
         self.built.get(&file).into_iter().flatten().copied()
     }
 
     /// Whether a file is built, and only ever together with one of these.
-    pub fn is_built_only_with(&self, file: u32, others: &[u32]) -> bool {
+    pub(crate) fn is_built_only_with(&self, file: u32, others: &[u32]) -> bool {
         let has_one = |build: &usize| {
             others
                 .iter()
@@ -46,7 +46,7 @@ impl Places {
     }
 
     /// Whether Kustomizations list both files, but no build has the two together.
-    pub fn are_apart(&self, left: u32, other: u32) -> bool {
+    pub(crate) fn are_apart(&self, left: u32, other: u32) -> bool {
         self.built
             .get(&left)
             .zip(self.built.get(&other))

@@ -39,7 +39,7 @@ pub enum Kind {
 
 impl Kind {
     /// Whether it is written in YAML or JSON; others are read line by line.
-    pub const fn is_tree(self) -> bool {
+    pub(crate) const fn is_tree(self) -> bool {
         !matches!(
             self,
             Self::Postgres

@@ -204,7 +204,7 @@ impl FileSet {
 
     /// Adds the texts of the CI pipelines that deploy these files. No rule checks them.
     #[must_use]
-    pub fn deployed_by(self, pipelines: Vec<String>) -> Self {
+    pub(crate) fn deployed_by(self, pipelines: Vec<String>) -> Self {
         self.shared.pipelines.get_or_init(|| pipelines);
         self
     }

@@ -10,7 +10,7 @@ use crate::scan::{FileSet, Kind};
 
 /// A Kubernetes object.
 #[derive(Clone, Copy)]
-pub struct Object<'a> {
+pub(crate) struct Object<'a> {
     /// The root node.
     pub node: &'a Node,
 }
@@ -21,17 +21,17 @@ impl<'a> Object<'a> {
     }
 
     /// The kind, such as `Deployment`.
-    pub fn kind(self) -> &'a str {
+    pub(crate) fn kind(self) -> &'a str {
         self.text_or_empty(&["kind"])
     }
 
     /// The value of `metadata.name`.
-    pub fn name(self) -> &'a str {
+    pub(crate) fn name(self) -> &'a str {
         self.text_or_empty(&["metadata", "name"])
     }
 
     /// The namespace, or `default`.
-    pub fn namespace(self) -> &'a str {
+    pub(crate) fn namespace(self) -> &'a str {
         text_at(self.node, &["metadata", "namespace"]).unwrap_or("default")
     }
 
@@ -48,7 +48,7 @@ impl<'a> Object<'a> {
     }
 
     /// The pod template of a workload, Job or CronJob, or a Pod itself.
-    pub fn template(self) -> Option<&'a Node> {
+    pub(crate) fn template(self) -> Option<&'a Node> {
         let (group, kind) = WORKLOADS.iter().find(|(_, kind)| *kind == self.kind())?;
         let is_judged = !group.contains('.') || self.is_rollout();
         template_path(kind)
@@ -58,7 +58,7 @@ impl<'a> Object<'a> {
     }
 
     /// The place to report a missing field: the name, or else the kind.
-    pub fn place(self) -> Place {
+    pub(crate) fn place(self) -> Place {
         let name = node_at(self.node, &["metadata", "name"]).or_else(|| self.node.get("kind"));
         Place::Span(name.map_or(self.node.span, |node| node.span))
     }

@@ -9,7 +9,7 @@ use crate::scan::{FileSet, Kind};
 pub(crate) const PAGING_SEVERITIES: [&str; 4] = ["critical", "page", "pager", "emergency"];
 
 /// An alerting rule.
-pub struct Alert<'a> {
+pub(crate) struct Alert<'a> {
     /// The rule's node.
     pub node: &'a Node,
     pub(crate) group: &'a Node,
@@ -23,12 +23,12 @@ pub struct Alert<'a> {
 
 impl<'a> Alert<'a> {
     /// The place of the expression.
-    pub fn place(&self) -> Place {
+    pub(crate) fn place(&self) -> Place {
         Place::Span(self.at.span)
     }
 
     /// The severity label, if it is one that pages.
-    pub fn paging_severity(&self) -> Option<&'a Node> {
+    pub(crate) fn paging_severity(&self) -> Option<&'a Node> {
         let path = ["labels", "severity"];
         let severity = text_at(self.node, &path)?;
         PAGING_SEVERITIES
@@ -43,7 +43,7 @@ impl<'a> Alert<'a> {
     }
 
     /// All series that it looks at.
-    pub fn series(&self) -> impl Iterator<Item = &Series> {
+    pub(crate) fn series(&self) -> impl Iterator<Item = &Series> {
         self.expression.series()
     }
 }
@@ -105,7 +105,7 @@ pub(crate) fn all_rules(files: &FileSet) -> impl Iterator<Item = &Node> {
 
 /// The Prometheus rules of a file set, with parsed expressions.
 #[derive(Default)]
-pub struct PrometheusRules<'a> {
+pub(crate) struct PrometheusRules<'a> {
     /// The alerting rules whose expression can be read.
     pub alerts: Vec<Alert<'a>>,
     /// The recording rules whose expression can be read: the recorded name, the `expr` node and its parsed form.
@@ -114,7 +114,7 @@ pub struct PrometheusRules<'a> {
 
 impl<'a> PrometheusRules<'a> {
     /// Reads the expression of each rule.
-    pub fn from_files(files: &'a FileSet) -> Self {
+    pub(crate) fn from_files(files: &'a FileSet) -> Self {
         let mut found = Self::default();
         let rules = rule_groups(files).flat_map(|group| list_at(group, &["rules"]).map(move |rule| (group, rule)));
         for (group, node) in rules {

@@ -44,7 +44,7 @@ const POD_KINDS: [&str; 7] = [
 
 /// The shell that runs a script, as far as the files show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Shell {
+pub(crate) enum Shell {
     /// bash.
     Bash,
     /// That of busybox, which Alpine has.
@@ -57,7 +57,7 @@ pub enum Shell {
 
 /// The container that runs a script.
 #[derive(Clone, Copy)]
-pub struct Home<'a> {
+pub(crate) struct Home<'a> {
     /// The workload.
     pub object: Object<'a>,
     /// The pod template.
@@ -67,7 +67,7 @@ pub struct Home<'a> {
 }
 
 /// A script that has to do with backups.
-pub struct Script<'a> {
+pub(crate) struct Script<'a> {
     /// The source text.
     pub text: Cow<'a, str>,
     /// The interpreter.
@@ -342,13 +342,13 @@ impl<'a> Script<'a> {
     }
 
     /// Whether a container or cron runs the script, or its name or text mentions backups.
-    pub fn is_for_backups(&self, files: &FileSet) -> bool {
+    pub(crate) fn is_for_backups(&self, files: &FileSet) -> bool {
         let mentions_backup = |text: &str| text.to_ascii_lowercase().contains("backup");
         self.home.is_some() || self.is_line || mentions_backup(self.file_name(files)) || mentions_backup(&self.text)
     }
 
     /// The name of the containing file.
-    pub fn file_name<'e>(&self, files: &'e FileSet) -> &'e str {
+    pub(crate) fn file_name<'e>(&self, files: &'e FileSet) -> &'e str {
         files
             .sources
             .get(self.file as usize)
@@ -356,7 +356,7 @@ impl<'a> Script<'a> {
     }
 
     /// A part of it as a place in its file.
-    pub fn place(&self, start: usize, end: usize) -> Place {
+    pub(crate) fn place(&self, start: usize, end: usize) -> Place {
         // Point only at the first line.
         let text = self.text.get(start..end).unwrap_or_default();
         let first = text
@@ -368,7 +368,7 @@ impl<'a> Script<'a> {
     }
 
     /// Expands the known variables and keeps the others.
-    pub fn expand(&self, text: &str) -> String {
+    pub(crate) fn expand(&self, text: &str) -> String {
         expand_variables(text, |name, default| {
             self.variables
                 .get(name)

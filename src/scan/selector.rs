@@ -27,17 +27,17 @@ const RUNTIME_LABELS: [&str; 15] = [
 
 impl Requirement<'_> {
     /// Whether labels fit it.
-    pub fn matches(&self, labels: &BTreeMap<&str, &str>) -> bool {
+    pub(crate) fn matches(&self, labels: &BTreeMap<&str, &str>) -> bool {
         self.accepts(labels.get(self.key).copied())
     }
 
     /// Whether the label is added at run time, so templates need not have it.
-    pub fn is_runtime_label(&self) -> bool {
+    pub(crate) fn is_runtime_label(&self) -> bool {
         RUNTIME_LABELS.contains(&self.key) || ROLES.contains(&self.key) || self.is_role()
     }
 
     /// Whether it is about a label of somebody's domain: an operator or a mesh may write it.
-    pub fn is_foreign(&self) -> bool {
+    pub(crate) fn is_foreign(&self) -> bool {
         self.key
             .split_once('/')
             .is_some_and(|(domain, _)| domain != "app.kubernetes.io")
@@ -46,7 +46,7 @@ impl Requirement<'_> {
 
     /// Whether it is about a label that controllers write on the pods that they make: of a Gateway, for a certificate,
     /// of a database.
-    pub fn is_controller_label(&self) -> bool {
+    pub(crate) fn is_controller_label(&self) -> bool {
         self.key.starts_with("acme.cert-manager.io/")
             || self.key.starts_with("cnpg.io/")
             || matches!(
@@ -56,14 +56,14 @@ impl Requirement<'_> {
     }
 
     /// Whether the label must be present.
-    pub const fn is_positive(&self) -> bool {
+    pub(crate) const fn is_positive(&self) -> bool {
         matches!(self.test, Test::In(_) | Test::Exists)
     }
 }
 
 /// A label selector.
 #[derive(Clone, Copy)]
-pub enum Selector<'a> {
+pub(crate) enum Selector<'a> {
     /// The map of a Service.
     Map(&'a Node),
     /// A LabelSelector.
@@ -72,7 +72,7 @@ pub enum Selector<'a> {
 
 impl<'a> Selector<'a> {
     /// The selector's conditions.
-    pub fn requirements(self) -> Vec<Requirement<'a>> {
+    pub(crate) fn requirements(self) -> Vec<Requirement<'a>> {
         match self {
             Self::Map(node) => Requirement::from_map(node).collect(),
             Self::Labels(node) => Requirement::from_selector(node).collect(),
@@ -80,7 +80,7 @@ impl<'a> Selector<'a> {
     }
 
     /// The plain key-value pairs, without expressions.
-    pub fn match_labels(self) -> impl Iterator<Item = (&'a str, &'a str)> {
+    pub(crate) fn match_labels(self) -> impl Iterator<Item = (&'a str, &'a str)> {
         let map = match self {
             Self::Map(node) => Some(node),
             Self::Labels(node) => node.get("matchLabels"),
@@ -90,7 +90,7 @@ impl<'a> Selector<'a> {
     }
 
     /// Whether the selector matches these labels without run-time additions.
-    pub fn matches(self, labels: &BTreeMap<&str, &str>) -> bool {
+    pub(crate) fn matches(self, labels: &BTreeMap<&str, &str>) -> bool {
         let holds = |(key, value): (&str, &str)| labels.get(key).is_some_and(|has| *has == value);
         self.match_labels().all(holds)
             && self
@@ -100,7 +100,7 @@ impl<'a> Selector<'a> {
     }
 
     /// Whether the selector may match, assuming that run-time labels do.
-    pub fn may_match(self, labels: &BTreeMap<&str, &str>) -> bool {
+    pub(crate) fn may_match(self, labels: &BTreeMap<&str, &str>) -> bool {
         // Fast path: most selectors conflict on a plain label.
         if self
             .match_labels()
@@ -129,12 +129,12 @@ impl<'a> Selector<'a> {
     }
 
     /// Whether it has no condition, and so picks everything.
-    pub fn is_empty(self) -> bool {
+    pub(crate) fn is_empty(self) -> bool {
         self.requirements().is_empty()
     }
 
     /// Whether one of its conditions is about this label and does not hold for this value.
-    pub fn rejects_label(self, key: &str, value: &str) -> bool {
+    pub(crate) fn rejects_label(self, key: &str, value: &str) -> bool {
         let labels = BTreeMap::from([(key, value)]);
         self.requirements()
             .iter()

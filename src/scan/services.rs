@@ -29,7 +29,7 @@ const MANAGED_PREFIXES: [&str; 5] = ["aks-", "amazon-", "gke-", "gmp-", "openshi
 type LaterLabel<'a> = (&'a str, Option<&'a str>);
 
 /// Pods that are started from one template.
-pub struct Pods<'a> {
+pub(crate) struct Pods<'a> {
     /// The owning workload.
     pub object: Object<'a>,
     /// Their template.
@@ -42,7 +42,7 @@ pub struct Pods<'a> {
 
 impl<'a> Pods<'a> {
     /// Their containers.
-    pub fn containers(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
+    pub(crate) fn containers(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
         list_at(self.template, &["spec", "containers"])
     }
 
@@ -60,7 +60,7 @@ impl<'a> Pods<'a> {
     }
 
     /// The ports that their containers name, sidecars included: name, number.
-    pub fn ports(&self) -> Vec<(&'a str, i64)> {
+    pub(crate) fn ports(&self) -> Vec<(&'a str, i64)> {
         let ports = self
             .all_containers()
             .flat_map(|container| list_at(container, &["ports"]));
@@ -75,7 +75,7 @@ impl<'a> Pods<'a> {
     }
 
     /// The number of a port that is given as a number or by its name.
-    pub fn port_number(&self, text: &str) -> Option<i64> {
+    pub(crate) fn port_number(&self, text: &str) -> Option<i64> {
         text.parse().ok().or_else(|| {
             self.ports()
                 .into_iter()
@@ -85,7 +85,7 @@ impl<'a> Pods<'a> {
     }
 
     /// The termination grace period in seconds, and its node if set.
-    pub fn grace_period(&self) -> (i64, Option<&'a Node>) {
+    pub(crate) fn grace_period(&self) -> (i64, Option<&'a Node>) {
         let node = node_at(self.template, &["spec", "terminationGracePeriodSeconds"]);
         (
             int_at(self.template, &["spec", "terminationGracePeriodSeconds"]).unwrap_or(30),
@@ -100,7 +100,7 @@ pub(crate) fn is_templated(text: &str) -> bool {
 }
 
 /// The result of applying a selector.
-pub enum Picked<'c, 'a> {
+pub(crate) enum Picked<'c, 'a> {
     /// These pods.
     Pods(Vec<&'c Pods<'a>>),
     /// No pod matches, although the files show pods of the namespace.
@@ -118,7 +118,7 @@ struct Namespace<'a> {
 }
 
 /// The pods of all namespaces.
-pub struct Cluster<'a> {
+pub(crate) struct Cluster<'a> {
     namespaces: BTreeMap<&'a str, Namespace<'a>>,
     /// The labels of the namespaces that are among the files.
     labels: BTreeMap<&'a str, BTreeMap<&'a str, &'a str>>,
@@ -129,7 +129,7 @@ pub struct Cluster<'a> {
 
 impl<'a> Cluster<'a> {
     /// Takes them from files.
-    pub fn read(files: &'a FileSet) -> Self {
+    pub(crate) fn read(files: &'a FileSet) -> Self {
         let mut namespaces = BTreeMap::<&str, Namespace<'_>>::new();
         let kustomize = Kustomize::from_files(files);
         let patches = kustomize.all_patch_files();
@@ -202,27 +202,27 @@ impl<'a> Cluster<'a> {
     }
 
     /// The pods of a namespace that are among the files.
-    pub fn pods(&self, namespace: &str) -> &[Pods<'a>] {
+    pub(crate) fn pods(&self, namespace: &str) -> &[Pods<'a>] {
         self.namespaces.get(namespace).map_or(&[], |namespace| &namespace.pods)
     }
 
     /// All pods that are among the files.
-    pub fn all_pods(&self) -> impl Iterator<Item = &Pods<'a>> {
+    pub(crate) fn all_pods(&self) -> impl Iterator<Item = &Pods<'a>> {
         self.namespaces.values().flat_map(|namespace| &namespace.pods)
     }
 
     /// The labels of a namespace; none where it is not among the files.
-    pub fn labels(&self, namespace: &str) -> Option<&BTreeMap<&'a str, &'a str>> {
+    pub(crate) fn labels(&self, namespace: &str) -> Option<&BTreeMap<&'a str, &'a str>> {
         self.labels.get(namespace)
     }
 
     /// Whether the files define workloads in a namespace that the cluster does not fill itself.
-    pub fn shows_pods(&self, namespace: &str) -> bool {
+    pub(crate) fn shows_pods(&self, namespace: &str) -> bool {
         self.complete || !is_managed(namespace) && !self.pods(namespace).is_empty()
     }
 
     /// The pods of a namespace that a selector picks.
-    pub fn select_pods(&self, namespace: &str, selector: Selector<'_>) -> Picked<'_, 'a> {
+    pub(crate) fn select_pods(&self, namespace: &str, selector: Selector<'_>) -> Picked<'_, 'a> {
         let requirements = selector.requirements();
         let later = |requirement: &Requirement<'_>| {
             is_templated(requirement.key)
@@ -280,7 +280,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// The pods of a namespace that a selector fits, with what is written on them when they run.
-    pub fn candidate_pods(&self, namespace: &str, selector: Selector<'_>) -> Vec<&Pods<'a>> {
+    pub(crate) fn candidate_pods(&self, namespace: &str, selector: Selector<'_>) -> Vec<&Pods<'a>> {
         let fits = |pods: &&Pods<'_>| selector.may_match(&pods.labels);
         self.look_up_pods(namespace, |labelled| labelled.candidates(selector))
             .filter(fits)
@@ -300,7 +300,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// The names of the namespaces that have pods.
-    pub fn namespaces(&self) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn namespaces(&self) -> impl Iterator<Item = &'a str> {
         self.namespaces.keys().copied()
     }
 }

@@ -64,7 +64,7 @@ pub(crate) struct ManifestReplicas {
 }
 
 /// A cluster's complete workloads and their patches, parsed once for all rules.
-pub struct Workloads<'a> {
+pub(crate) struct Workloads<'a> {
     pub(crate) all: Vec<ManifestWorkload<'a>>,
     /// Includes ReplicaSets and bare Pods, each with its pod template.
     pub(crate) long_running: Vec<(Object<'a>, &'a Node)>,
@@ -75,7 +75,7 @@ pub struct Workloads<'a> {
 
 impl<'a> Workloads<'a> {
     /// Collects the workloads of a file set.
-    pub fn read(files: &'a FileSet, places: Arc<Places>) -> Self {
+    pub(crate) fn read(files: &'a FileSet, places: Arc<Places>) -> Self {
         let mut scaled: BTreeMap<(&str, &str), Vec<Scaler<'_>>> = BTreeMap::new();
         for scaler in Scaler::find_all(files) {
             scaled.entry((scaler.kind, scaler.name)).or_default().push(scaler);

@@ -13,7 +13,7 @@ use crate::write::{LOCK, Lock, LockedFile, Merge};
 const INCOMING: [&str; 5] = ["MERGE_HEAD", "CHERRY_PICK_HEAD", "REVERT_HEAD^", "REBASE_HEAD", ":3"];
 
 /// The merges of files below a tree. `is_marked` says that the tree has conflict markers. Without git there are none.
-pub fn merges(root: &Path, paths: &[&str], is_marked: bool) -> Vec<Merge> {
+pub(crate) fn merges(root: &Path, paths: &[&str], is_marked: bool) -> Vec<Merge> {
     last_committed_merge(root, paths)
         .into_iter()
         .chain(merge_in_progress(root, paths, is_marked))

@@ -7,11 +7,11 @@ mod git;
 pub(crate) mod kustomize;
 pub(crate) mod layout;
 #[cfg(feature = "live")]
-pub mod live;
-pub mod merge;
+pub(crate) mod live;
+pub(crate) mod merge;
 mod recognise;
 pub(crate) mod running;
-pub mod since;
+pub(crate) mod since;
 pub(crate) mod terraform;
 mod tree;
 mod wanted;
@@ -24,14 +24,16 @@ use anyhow::anyhow;
 use serde_json::Value;
 
 pub use crate::kubernetes::id::ObjectId;
-pub use crate::write::LockedFile;
-pub use layout::{Layout, Member};
+pub(crate) use crate::write::LockedFile;
+pub(crate) use layout::Layout;
+pub use layout::Member;
 pub(crate) use tree::TreeOwner;
 pub use tree::{Tree, Written};
-pub use wanted::{Cluster, LiveKind, QueryOptions, Server, Wanted, Zone};
+pub use wanted::{Cluster, Server, Zone};
+pub(crate) use wanted::{LiveKind, QueryOptions, Wanted};
 
 /// The field manager that hagen's objects are applied with.
-pub const HAGEN: &str = "hagen";
+pub(crate) const HAGEN: &str = "hagen";
 
 const MAX_FILE_BYTES: u64 = 1 << 30;
 

@@ -9,7 +9,7 @@ use super::git::{GitError, git_output, is_revision, read_blobs, run_git, split_n
 
 /// The changed files, with their previous contents.
 #[derive(Debug, Clone)]
-pub struct Since {
+pub(crate) struct Since {
     /// The directory of the repository.
     pub top: PathBuf,
     /// The files that differ, as paths below it, each with its bytes from before, whatever its name was then; none for
@@ -19,7 +19,7 @@ pub struct Since {
 
 /// Compares the files below the repository of a directory, whether committed or not, with those of the last common
 /// ancestor of `HEAD` and a revision.
-pub fn read(revision: &str, directory: &Path) -> Result<Since, SourceError> {
+pub(crate) fn read(revision: &str, directory: &Path) -> Result<Since, SourceError> {
     read_changes("--since ", revision, directory, "--find-renames")
 }
 

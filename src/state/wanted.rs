@@ -21,7 +21,7 @@ pub enum LiveKind {
 
 impl LiveKind {
     /// The name that `--live` accepts.
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Kubernetes => "kubernetes",
             Self::Route53 => "route53",
@@ -34,7 +34,7 @@ impl LiveKind {
 
 /// The live sources to query.
 #[derive(Debug, Clone, Default)]
-pub struct Wanted {
+pub(crate) struct Wanted {
     /// The clusters of Kubernetes.
     pub clusters: Vec<Cluster>,
     /// The hosted zone, where records or health checks are rendered.
@@ -82,7 +82,8 @@ pub struct Server {
 
 /// Options for querying live sources.
 #[derive(Debug, Clone, Copy)]
-pub struct QueryOptions {
+#[cfg_attr(not(feature = "live"), allow(dead_code))]
+pub(crate) struct QueryOptions {
     /// The longest that one request may take.
     pub timeout: Duration,
 }

@@ -47,7 +47,7 @@ pub fn kinds() -> impl Iterator<Item = &'static str> {
 }
 
 /// Writes the defaults that the schema of a custom resource has into an object (`group/version/Kind`).
-pub fn fill_defaults(kind: &str, object: &mut serde_json::Value) {
+pub(crate) fn fill_defaults(kind: &str, object: &mut serde_json::Value) {
     KUBERNETES_SCHEMAS.fill_defaults(kind, object);
 }
 

@@ -142,7 +142,7 @@ impl<'a> Node<'a> {
     }
 
     /// The whole number; `None` for anything else.
-    pub const fn int(&self) -> Option<i64> {
+    pub(crate) const fn int(&self) -> Option<i64> {
         match self.value {
             Value::Int(number) => Some(number),
             _ => None,
@@ -150,7 +150,7 @@ impl<'a> Node<'a> {
     }
 
     /// The text at the end of a path of keys.
-    pub fn text_at(&self, path: &[&str]) -> Option<&str> {
+    pub(crate) fn text_at(&self, path: &[&str]) -> Option<&str> {
         self.at(path).and_then(Node::text)
     }
 

@@ -139,7 +139,7 @@ pub enum ConflictKind {
 
 impl ConflictKind {
     /// Whether `--force` overwrites it.
-    pub const fn can_be_forced(self) -> bool {
+    pub(crate) const fn can_be_forced(self) -> bool {
         matches!(self, Self::Edited | Self::Unknown | Self::EditedAndObsolete)
     }
 

@@ -89,7 +89,7 @@ struct LockHead {
 
 impl LockedFile {
     /// The entry of a rendered file.
-    pub fn of(artifact: &Artifact, objects: Vec<Object>) -> Self {
+    pub(crate) fn of(artifact: &Artifact, objects: Vec<Object>) -> Self {
         Self {
             path: artifact.path.clone(),
             kind: artifact.kind.name().to_owned(),
@@ -106,7 +106,7 @@ impl LockedFile {
     }
 
     /// The part of the output that it belongs to; `None` for one that this version does not know.
-    pub fn family(&self) -> Option<Family> {
+    pub(crate) fn family(&self) -> Option<Family> {
         Family::from_str(&self.family, false).ok()
     }
 }

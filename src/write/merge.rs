@@ -22,7 +22,7 @@ pub struct Merge {
 }
 
 /// Looks up the merges that involve these files. The flag is set if the tree has conflict markers.
-pub type History<'a> = &'a dyn Fn(&[&str], bool) -> Vec<Merge>;
+pub(crate) type History<'a> = &'a dyn Fn(&[&str], bool) -> Vec<Merge>;
 
 /// Adds files that are pure merges of rendered versions to the lock, so that they count as stale rather than edited.
 pub(crate) fn adopt_merged_files(state: &mut State, rendered: &ArtifactSet, history: History<'_>) {

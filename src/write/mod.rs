@@ -13,20 +13,24 @@ mod kustomization;
 mod lock;
 mod markers;
 mod merge;
-pub mod paths;
+pub(crate) mod paths;
 mod plan;
 mod state;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-pub use error::{Conflict, ConflictKind, LowerEpoch, Refusal, WriteError};
-pub use former::FormerOutput;
-pub use lock::{LOCK, Lock, LockedFile, digest};
-pub use merge::{History, Merge};
-pub use paths::{JOURNAL, RUNNING, STAGE_PREFIX};
+pub use error::{ConflictKind, WriteError};
+pub(crate) use error::{LowerEpoch, Refusal};
+pub(crate) use former::FormerOutput;
+pub(crate) use lock::LockedFile;
+pub use lock::{LOCK, Lock, digest};
+pub(crate) use merge::{History, Merge};
+pub(crate) use paths::JOURNAL;
+pub use paths::RUNNING;
 pub use plan::{Plan, Write};
-pub use state::{Found, State};
+pub(crate) use state::Found;
+pub use state::State;
 
 use crate::env::{Entry, Env};
 use crate::render::{ArtifactSet, Object, Selection};

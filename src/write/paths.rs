@@ -4,7 +4,7 @@ use super::{LOCK, WriteError};
 use crate::render::ArtifactSet;
 
 /// Checks that every path is safe to write inside the directory.
-pub fn refuse_unsafe(files: &ArtifactSet) -> Result<(), WriteError> {
+pub(crate) fn refuse_unsafe(files: &ArtifactSet) -> Result<(), WriteError> {
     for path in files.keys() {
         let refuse = |why| {
             Err(WriteError::Path {
@@ -27,7 +27,7 @@ pub fn refuse_unsafe(files: &ArtifactSet) -> Result<(), WriteError> {
 }
 
 /// The reason why hagen must not write to a path, if any.
-pub fn fault(path: &str) -> Option<&'static str> {
+pub(crate) fn fault(path: &str) -> Option<&'static str> {
     if path.is_empty() || path.len() > 1024 {
         return Some("it is empty or too long");
     }
@@ -50,13 +50,13 @@ pub fn fault(path: &str) -> Option<&'static str> {
 }
 
 /// The file that is moved into a directory and back to see whether files can be put there.
-pub const PROBE: &str = ".hagen-probe";
+pub(crate) const PROBE: &str = ".hagen-probe";
 
 /// The journal, which exists while files are being renamed.
-pub const JOURNAL: &str = ".hagen-journal.json";
+pub(crate) const JOURNAL: &str = ".hagen-journal.json";
 
 /// The lock file of a run: whoever holds it writes.
 pub const RUNNING: &str = ".hagen-running";
 
 /// The name prefix of a staging directory.
-pub const STAGE_PREFIX: &str = ".hagen-stage-";
+pub(crate) const STAGE_PREFIX: &str = ".hagen-stage-";

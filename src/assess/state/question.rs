@@ -11,7 +11,7 @@ use crate::plan::{Component, Plan, Runs};
 
 /// Something that is lost.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Loss {
+pub(crate) enum Loss {
     /// A region.
     Region(String),
     /// A zone.

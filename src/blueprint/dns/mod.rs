@@ -3,9 +3,9 @@
 //! This models `dns.records` independently of Route 53's objects. The renderer turns it into record sets, `resolve`
 //! rejects records that cannot be built, and the table of answers is computed from it (X-DN-4).
 
-pub mod countries;
+pub(crate) mod countries;
 pub(crate) mod health;
-pub mod zones;
+pub(crate) mod zones;
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use crate::blueprint::{ItemRef, strategy};
 
 /// A public name with its answers.
 #[derive(Debug, Clone)]
-pub struct Record<'a> {
+pub(crate) struct Record<'a> {
     /// The label in the zone; `@` is the apex.
     pub label: &'a str,
     /// The fully qualified name.
@@ -34,7 +34,7 @@ pub struct Record<'a> {
 
 /// The answer for the clients of one location.
 #[derive(Debug, Clone)]
-pub struct Answer<'a> {
+pub(crate) struct Answer<'a> {
     /// The location.
     pub location: Location,
     /// The region that answers, and behind it those that take over, in this order.
@@ -58,7 +58,7 @@ impl<'a> Answer<'a> {
 
 /// A client location, as Route 53 distinguishes them (F-DN-05).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Location {
+pub(crate) enum Location {
     /// Any location: the record does not use geolocation.
     Anywhere,
     /// Wherever no other location fits.
@@ -72,7 +72,7 @@ pub enum Location {
 impl Record<'_> {
     /// The regions that it can lead to, each once: the primary first, the others by name.
     /// A region that DNS leaves out counts once it has a load balancer, so that it can be tested under its own name.
-    pub fn regions<'a>(&'a self, all: &'a [Region]) -> Vec<&'a Region> {
+    pub(crate) fn regions<'a>(&'a self, all: &'a [Region]) -> Vec<&'a Region> {
         let used: BTreeSet<&str> = self
             .answers
             .iter()
@@ -99,7 +99,7 @@ impl Record<'_> {
     /// gate that is closed counts as unhealthy, so where that larger location leads to another region, clients would
     /// get past the gate. There the alias must not pass it on: the pairs behind it decide alone, and they hold every
     /// region. Nor where `failover: none` says that clients stay where they are, even when their region is down.
-    pub fn evaluates(&self) -> bool {
+    pub(crate) fn evaluates(&self) -> bool {
         let head = |answer: &Answer| answer.order.first().map(|region| region.name.clone());
         let same = self.answers.windows(2).all(|pair| head(&pair[0]) == head(&pair[1]));
         self.spec.failover != Some(DnsFailover::None) && (self.failover != DnsFailover::Gated || same)
@@ -113,7 +113,7 @@ impl Record<'_> {
     }
 
     /// Whether failing over from `order[at]` waits for an operator. Only leaving the primary does.
-    pub fn is_gated(&self, order: &[&Region], at: usize) -> bool {
+    pub(crate) fn is_gated(&self, order: &[&Region], at: usize) -> bool {
         self.failover == DnsFailover::Gated && order.get(at).is_some_and(|region| region.is_primary())
     }
 }
@@ -207,7 +207,7 @@ fn build_record<'a>(
 
 /// The failover mode of a record. By default it is gated if an operator must first promote a data store behind the
 /// record, and automatic if every region already serves traffic. A simple record never fails over.
-pub fn failover(spec: &raw::Blueprint, record: &raw::Record, host: &str) -> DnsFailover {
+pub(crate) fn failover(spec: &raw::Blueprint, record: &raw::Record, host: &str) -> DnsFailover {
     if record.routing == Routing::Simple {
         return DnsFailover::None;
     }
@@ -248,7 +248,7 @@ fn writes_postgres(spec: &raw::Blueprint, host: &str) -> bool {
 
 /// The answer at a location while one region is down (X-DN-4).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Answered<'a> {
+pub(crate) struct Answered<'a> {
     /// The region that is answered.
     pub region: &'a str,
     /// The region that goes on being answered until people open the gate.
@@ -258,7 +258,7 @@ pub struct Answered<'a> {
 /// Resolves a record for a location, with one region down or none.
 ///
 /// Falls back to larger locations, as Route 53 does (F-DN-05). `None` means no answer.
-pub fn answer<'a>(record: &Record<'a>, location: &Location, down: Option<&str>) -> Option<Answered<'a>> {
+pub(crate) fn answer<'a>(record: &Record<'a>, location: &Location, down: Option<&str>) -> Option<Answered<'a>> {
     let answer_for = |wanted: &Location| record.answers.iter().find(|answer| answer.location == *wanted);
     let found = answer_for(&Location::Anywhere)
         .or_else(|| answer_for(location))

@@ -35,7 +35,7 @@ const ZONES: [(&str, &str, Option<&str>); 25] = [
 ];
 
 /// The hosted zone id of a kind of load balancer in an AWS region, when the table has it.
-pub fn load_balancer(region: &str, kind: LoadBalancerKind) -> Option<&'static str> {
+pub(crate) fn load_balancer(region: &str, kind: LoadBalancerKind) -> Option<&'static str> {
     let at = ZONES.binary_search_by_key(&region, |(name, _, _)| name).ok()?;
     let (_, application, network) = ZONES[at];
     match kind {
@@ -45,7 +45,7 @@ pub fn load_balancer(region: &str, kind: LoadBalancerKind) -> Option<&'static st
 }
 
 /// The region and the kind of load balancer that a hosted zone id belongs to, when the table has it.
-pub fn owner(id: &str) -> Option<(&'static str, LoadBalancerKind)> {
+pub(crate) fn owner(id: &str) -> Option<(&'static str, LoadBalancerKind)> {
     ZONES.iter().find_map(|(region, application, network)| {
         let matching = |known: &str, kind| (known == id).then_some((*region, kind));
         matching(application, LoadBalancerKind::Application)

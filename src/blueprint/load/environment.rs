@@ -8,7 +8,7 @@ use crate::document::{Path, Span, Step};
 use crate::path;
 
 /// Applies the patch of an environment to a base.
-pub fn apply(root: &mut Node, name: &str, merge: &mut Merge) {
+pub(crate) fn apply(root: &mut Node, name: &str, merge: &mut Merge) {
     let environments = root.get("environments").cloned();
     match environments.as_ref().and_then(|all| all.get(name)) {
         Some(patch) if patch.map().is_some() => {
@@ -83,7 +83,7 @@ fn remove_path(node: &mut Node, steps: &[Step]) -> Option<Node> {
 }
 
 /// Leaves out the patches of all other environments.
-pub fn leave(root: &mut Node, name: &str) {
+pub(crate) fn leave(root: &mut Node, name: &str) {
     let NodeKind::Map(sections) = &mut root.kind else {
         return;
     };
@@ -94,7 +94,7 @@ pub fn leave(root: &mut Node, name: &str) {
 }
 
 /// Suggests a known environment for an unknown name.
-pub fn instead(name: &str, known: &[&str]) -> String {
+pub(crate) fn instead(name: &str, known: &[&str]) -> String {
     match nearest(name, known.iter().copied()) {
         Some(near) => format!("did you mean `{near}`?"),
         None if known.is_empty() => "the blueprint has no environments".to_owned(),
@@ -104,14 +104,14 @@ pub fn instead(name: &str, known: &[&str]) -> String {
 
 /// A deployment target: a namespace in a set of clusters.
 #[derive(Debug)]
-pub struct Target {
+pub(crate) struct Target {
     namespace: Option<String>,
     contexts: Vec<Option<String>>,
 }
 
 impl Target {
     /// The target of a tree.
-    pub fn of(root: &Node) -> Self {
+    pub(crate) fn of(root: &Node) -> Self {
         let text = |node: Option<&Node>| node.and_then(Node::scalar).map(|scalar| scalar.text.to_string());
         let namespace = text(root.get("platform").and_then(|platform| platform.get("namespace")))
             .or_else(|| text(root.get("metadata").and_then(|metadata| metadata.get("name"))));
@@ -128,7 +128,7 @@ impl Target {
 
 /// A warning where an environment would be applied over the base: one namespace, and nothing that tells the clusters
 /// apart.
-pub fn shared(blueprint: &Blueprint, name: &str, base: &Target, own: &Target) -> Option<Diagnostic> {
+pub(crate) fn shared(blueprint: &Blueprint, name: &str, base: &Target, own: &Target) -> Option<Diagnostic> {
     let on_kubernetes = super::claims::has_pods(blueprint);
     let same_cluster = |context: &Option<String>| context.is_none() || base.contexts.contains(context);
     if !on_kubernetes || own.namespace != base.namespace || !own.contexts.iter().any(same_cluster) {

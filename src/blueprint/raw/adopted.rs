@@ -53,7 +53,7 @@ pub struct Adopted {
     pub pod: Fields,
     /// The pod's labels and annotations, besides `selector`.
     #[serde(default, skip_serializing_if = "Fields::is_empty")]
-    pub pod_metadata: Fields,
+    pub(crate) pod_metadata: Fields,
     /// The workload's own labels and annotations.
     #[serde(default, skip_serializing_if = "Fields::is_empty")]
     pub metadata: Fields,
@@ -65,7 +65,7 @@ pub struct Adopted {
     pub service: Option<Fields>,
     /// The labels and annotations of the Service.
     #[serde(default, skip_serializing_if = "Fields::is_empty")]
-    pub service_metadata: Fields,
+    pub(crate) service_metadata: Fields,
     /// The name of the Service, if it is not that of the workload.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["web-svc"]))]
@@ -76,7 +76,7 @@ pub struct Adopted {
     pub autoscaler: Option<ObjectName>,
     /// The labels and annotations of the autoscaler.
     #[serde(default, skip_serializing_if = "Fields::is_empty")]
-    pub autoscaler_metadata: Fields,
+    pub(crate) autoscaler_metadata: Fields,
     /// The zone and node of each ready pod in the primary region. Only these pods count, and an empty list means that
     /// the workload is down. Without it, `hagen assess` assumes the worst placement that the constraints allow.
     #[serde(default, skip_serializing_if = "Option::is_none")]

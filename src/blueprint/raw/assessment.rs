@@ -33,10 +33,10 @@ pub struct Assessment {
     /// The keys are `dns`, `balancer`, `compute` (the machines of one region), or an item such as `postgres.main`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"compute": {"share": "99.99%", "basis": "guess", "date": "2026-11-30"}}]))]
-    pub service_levels: BTreeMap<String, OwnShare>,
+    pub(crate) service_levels: BTreeMap<String, OwnShare>,
     /// The share of failures that hit redundant regions or fallbacks together. Without it, they count as independent (X-AV-3).
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub common_cause: Option<OwnShare>,
+    pub(crate) common_cause: Option<OwnShare>,
     /// The parts of the system that this blueprint leaves out, one sentence each. `hagen import` writes what it could
     /// not read. `hagen assess` lists them as not checked, and its headline is then never green.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -57,7 +57,7 @@ pub struct Frequency {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub share: Option<Percent>,
     /// The basis of the value.
-    pub basis: Basis,
+    pub(crate) basis: Basis,
     /// The day on which you measured, read or estimated it.
     #[schemars(regex(pattern = DATE), extend("examples" = ["2026-11-30"]))]
     pub date: String,
@@ -72,7 +72,7 @@ pub struct Frequency {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"share": "10%", "basis": "guess", "date": "2026-11-30"}]))]
-pub struct OwnShare {
+pub(crate) struct OwnShare {
     /// The percentage.
     pub share: Percent,
     /// The basis of the value.
@@ -104,7 +104,7 @@ pub struct OwnTime {
     #[schemars(extend("examples" = ["4m"]))]
     pub worst: Duration,
     /// The basis of the value. A verdict says when it depends on an estimate.
-    pub basis: Basis,
+    pub(crate) basis: Basis,
     /// The day on which you measured, read or estimated it.
     #[schemars(regex(pattern = DATE))]
     #[schemars(extend("examples" = ["2026-11-30"]))]
@@ -120,7 +120,7 @@ pub struct OwnTime {
 /// The basis of a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Basis {
+pub(crate) enum Basis {
     /// A measurement.
     Measured,
     /// The vendor or provider states it.
@@ -131,7 +131,7 @@ pub enum Basis {
 
 impl Basis {
     /// As it is written.
-    pub const fn word(self) -> &'static str {
+    pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Measured => "measured",
             Self::Vendor => "vendor",

@@ -24,7 +24,7 @@ impl Destination {
     }
 
     /// The replica in this region if there is one, otherwise the destination itself.
-    pub fn near(&self, region: &str) -> Near<'_> {
+    pub(crate) fn near(&self, region: &str) -> Near<'_> {
         match (&self.replica_bucket, &self.replicate_to) {
             (Some(bucket), Some(to)) if to == region => Near {
                 bucket: Some(bucket),
@@ -280,12 +280,12 @@ const DEFAULT_RETENTION: Duration = Duration::from_secs(30 * 86_400);
 
 impl PostgresBackup {
     /// The archive timeout, as written or by default.
-    pub fn archive_timeout(&self) -> Duration {
+    pub(crate) fn archive_timeout(&self) -> Duration {
         self.archive_timeout.unwrap_or(DEFAULT_ARCHIVE_TIMEOUT)
     }
 
     /// The retention, as written or by default.
-    pub fn retention(&self) -> Duration {
+    pub(crate) fn retention(&self) -> Duration {
         self.retention.unwrap_or(DEFAULT_RETENTION)
     }
 }

@@ -10,7 +10,7 @@ use crate::blueprint::units::Duration;
 use crate::document::url::UrlParts;
 
 /// A URL without a login, or a list of hosts with their ports.
-pub const BROKER_ADDRESS: &str = concat!(
+pub(crate) const BROKER_ADDRESS: &str = concat!(
     r"^([a-z]+://)?[A-Za-z0-9][-A-Za-z0-9.]*(:[0-9]{1,5})?(,[A-Za-z0-9][-A-Za-z0-9.]*(:[0-9]{1,5})?)*",
     r"(/[-A-Za-z0-9._/%]*)?$"
 );
@@ -46,7 +46,7 @@ pub struct Broker {
     /// With it, all services use the primary region's broker.
     /// Without it, each region uses its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub mirror: Option<Mirror>,
+    pub(crate) mirror: Option<Mirror>,
     /// The credential, passed as `NAME_CREDENTIAL` to the services that need the broker.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "jobs", "key": "password"}]))]
@@ -74,7 +74,7 @@ pub enum BrokerKind {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"by": "MirrorMaker 2", "lag": "30s"}]))]
 #[non_exhaustive]
-pub struct Mirror {
+pub(crate) struct Mirror {
     /// The program that copies them, for the runbook.
     #[schemars(regex(pattern = super::prose::PROSE), extend("examples" = ["MirrorMaker 2"]))]
     #[serde(deserialize_with = "super::prose::joined")]

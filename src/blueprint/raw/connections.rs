@@ -63,7 +63,7 @@ const fn default_clients() -> u32 {
 
 impl Pool {
     /// The default number of server connections, if they fit.
-    pub const SIZE: u32 = 25;
+    pub(crate) const SIZE: u32 = 25;
 
     /// The number of server connections per pool.
     pub fn size(&self) -> u32 {
@@ -146,7 +146,7 @@ pub struct Router {
     /// An unused IP address that keepalived moves to a working router, on hosts. With several regions, a map from region to address.
     /// The routers of a region must share a network that allows VRRP, which those of most clouds do not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub virtual_address: Option<VirtualAddress>,
+    pub(crate) virtual_address: Option<VirtualAddress>,
     /// The hosts that run the router and the pool. Default: the PostgreSQL hosts.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"router-1": {"address": "10.0.1.31", "zone": "zone-a"}}]))]

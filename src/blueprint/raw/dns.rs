@@ -30,7 +30,7 @@ pub struct Dns {
     pub hosted_zone_id: String,
     /// The tool that creates and changes the records and health checks in Route 53. Default: `batches`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub managed_by: Option<DnsManager>,
+    pub(crate) managed_by: Option<DnsManager>,
     /// The records, by the label before the zone name; `@` is the zone itself.
     #[serde(default)]
     #[schemars(
@@ -55,7 +55,7 @@ impl Dns {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum DnsManager {
+pub(crate) enum DnsManager {
     /// The rendered script applies change batches. `hagen recover` runs it.
     Batches,
     /// Terraform manages the records in the global root module. The script only reads, and `hagen recover` waits for
@@ -159,7 +159,7 @@ const fn three() -> u32 {
 
 impl HealthCheck {
     /// The path to probe: as written, as derived, or by default.
-    pub fn path(&self) -> &str {
+    pub(crate) fn path(&self) -> &str {
         let known = self.path.as_ref().or(self.derived_path.as_ref());
         known.map_or(DEFAULT_HEALTH_PATH, UrlPath::as_str)
     }

@@ -55,12 +55,12 @@ impl Edge {
     }
 
     /// Whether requests from the outside come through a proxy of the mesh.
-    pub fn in_mesh(&self) -> bool {
+    pub(crate) fn in_mesh(&self) -> bool {
         self.mesh.is_some() && self.ingress() == Ingress::GatewayApi && self.gateway.is_istio()
     }
 
     /// Whether pods join the mesh without sidecars; a waypoint then applies the settings of calls between services.
-    pub fn is_ambient(&self) -> bool {
+    pub(crate) fn is_ambient(&self) -> bool {
         self.mesh
             .as_ref()
             .is_some_and(|mesh| mesh.data_plane == DataPlane::Ambient)
@@ -155,17 +155,17 @@ pub struct Gateway {
 
 impl Gateway {
     /// Whether Istio runs its proxies, in the Gateway's own namespace.
-    pub fn is_istio(&self) -> bool {
+    pub(crate) fn is_istio(&self) -> bool {
         self.class.as_str() == "istio"
     }
 
     /// Whether a load balancer of Google takes its part, which has no proxies in the cluster (F-LB-10).
-    pub fn is_google(&self) -> bool {
+    pub(crate) fn is_google(&self) -> bool {
         self.class.as_str().starts_with("gke-l7-")
     }
 
     /// Whether that balancer sends from a subnet of one's own; else it sends from Google's addresses, as its health checks do.
-    pub fn has_proxy_subnet(&self) -> bool {
+    pub(crate) fn has_proxy_subnet(&self) -> bool {
         let global = ["gke-l7-global-external-managed", "gke-l7-gxlb"];
         self.is_google() && !global.contains(&self.class.as_str().trim_end_matches("-mc"))
     }
@@ -198,7 +198,7 @@ pub struct Mesh {
     pub kind: MeshKind,
     /// The way pods join the mesh.
     #[serde(default)]
-    pub data_plane: DataPlane,
+    pub(crate) data_plane: DataPlane,
 }
 
 /// The kind of mesh.
@@ -214,7 +214,7 @@ pub enum MeshKind {
 /// A sidecar whose init container sets up the network cannot run under pod security `restricted`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum DataPlane {
+pub(crate) enum DataPlane {
     /// Without sidecars.
     #[default]
     Ambient,

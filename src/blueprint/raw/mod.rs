@@ -58,35 +58,35 @@ use self::volume_claims::VolumeClaim;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use adopted::*;
-pub use assessment::*;
+pub(crate) use adopted::*;
+pub(crate) use assessment::*;
 pub use aws::*;
-pub use backup::*;
-pub use brokers::*;
+pub(crate) use backup::*;
+pub(crate) use brokers::*;
 pub use connections::*;
-pub use cross_region::*;
+pub(crate) use cross_region::*;
 pub use dns::*;
 pub use edge::*;
 pub(crate) use endpoint::endpoint_host;
-pub use google::*;
-pub use hosted::*;
-pub use managed::*;
+pub(crate) use google::*;
+pub(crate) use hosted::*;
+pub(crate) use managed::*;
 pub use monitoring::*;
-pub use needs::*;
+pub(crate) use needs::*;
 pub use objectives::*;
-pub use operations::*;
+pub(crate) use operations::*;
 pub(crate) use own_steps::{OwnPhase, OwnStep};
 pub use postgres::*;
 pub use recovery::*;
 pub use redis::*;
 pub use region::*;
-pub use resources::*;
+pub(crate) use resources::*;
 pub use service::*;
 pub use sources::*;
-pub use storage::*;
-pub use switches::*;
+pub(crate) use storage::*;
+pub(crate) use switches::*;
 pub use text::*;
-pub use virtual_address::*;
+pub(crate) use virtual_address::*;
 pub use workloads::*;
 
 /// A high-availability and disaster-recovery blueprint: the one file that everything else is derived from.
@@ -94,7 +94,7 @@ pub use workloads::*;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Blueprint {
     /// The version of the blueprint language.
-    pub api_version: ApiVersion,
+    pub(crate) api_version: ApiVersion,
     /// The kind of file: `Blueprint` for a base, `Overlay` for a patch to a base.
     pub kind: Kind,
     /// The name and owner of the system.
@@ -114,7 +114,7 @@ pub struct Blueprint {
     pub lost_regions: BTreeMap<String, Region>,
     /// The regions with `role: reserve`, which `resolve` takes out of `regions`.
     #[serde(skip)]
-    pub reserve_regions: BTreeMap<String, Region>,
+    pub(crate) reserve_regions: BTreeMap<String, Region>,
     /// Platform settings for all regions: Kubernetes, secrets and monitoring access.
     #[serde(default)]
     pub platform: Platform,
@@ -237,7 +237,7 @@ impl Blueprint {
 
 /// The version of the blueprint language.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum ApiVersion {
+pub(crate) enum ApiVersion {
     /// The first version.
     #[serde(rename = "hagen.dev/v1")]
     V1,
@@ -333,7 +333,7 @@ pub enum PolicyLevel {
 
 impl Waiver {
     /// The path that the waiver covers.
-    pub fn path(&self) -> Result<crate::document::Path, crate::document::PathError> {
+    pub(crate) fn path(&self) -> Result<crate::document::Path, crate::document::PathError> {
         self.at.parse()
     }
 }

@@ -27,7 +27,7 @@ pub struct Monitoring {
     pub interval: Duration,
     /// Service level objectives.
     #[serde(default)]
-    pub slo: Slo,
+    pub(crate) slo: Slo,
     /// Whether to render Grafana dashboards for each region: readiness for failover, objectives and budgets, and services.
     /// With `provider: google`, Terraform creates a dashboard in Cloud Monitoring instead.
     #[serde(default)]
@@ -106,7 +106,7 @@ impl Default for Alertmanager {
 
 impl Alertmanager {
     /// The minor version.
-    pub fn minor(&self) -> u32 {
+    pub(crate) fn minor(&self) -> u32 {
         self.version
             .split_once('.')
             .and_then(|(_, minor)| minor.parse().ok())
@@ -117,7 +117,7 @@ impl Alertmanager {
 /// Service level objectives.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Slo {
+pub(crate) struct Slo {
     /// The time window of the error budget.
     #[serde(default = "thirty_days")]
     pub window: Duration,
@@ -142,7 +142,7 @@ impl Default for Slo {
 /// The burn rates that trigger alerts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum BurnRates {
+pub(crate) enum BurnRates {
     /// Pages at 14.4 over 1 h and 6 over 6 h; opens a ticket at 3 over 1 d and 1 over 3 d (F-PR-06).
     #[default]
     Standard,

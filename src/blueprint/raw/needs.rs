@@ -37,7 +37,7 @@ pub struct Need {
     pub pool_size: Option<u32>,
     /// The circuit breaker, which stops calls after repeated failures.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub breaker: Option<Breaker>,
+    pub(crate) breaker: Option<Breaker>,
     /// The dependency to call if this one fails.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["external.openai"]))]
@@ -92,7 +92,7 @@ pub enum ReadFrom {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"failures": 5, "open": "30s"}]))]
-pub struct Breaker {
+pub(crate) struct Breaker {
     /// The number of consecutive failures that open the circuit breaker.
     #[schemars(range(min = 1))]
     #[schemars(extend("examples" = [5]))]

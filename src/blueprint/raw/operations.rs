@@ -29,7 +29,7 @@ pub struct Operations {
     pub escalation: Vec<Name>,
     /// The communication channels for incidents.
     #[serde(default)]
-    pub channels: Channels,
+    pub(crate) channels: Channels,
     /// The audiences to keep informed during an incident, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"customers": {"via": "the status page", "every": "30m"}}]))]
@@ -53,10 +53,10 @@ pub struct Operations {
     pub smtp: Option<Smtp>,
     /// Alertmanager's Slack settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub slack: Option<Slack>,
+    pub(crate) slack: Option<Slack>,
     /// The dead man's switch: an external service that notices when the heartbeat alert stops.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub dead_man: Option<DeadMan>,
+    pub(crate) dead_man: Option<DeadMan>,
     /// The directory with Alertmanager's secrets, one file for each `SECRET/KEY`.
     #[serde(default = "default_secrets_directory")]
     pub secrets_directory: AbsolutePath,
@@ -114,7 +114,7 @@ const AUTOMATIC: &str = "automatic";
 
 impl Decision {
     /// Whether a region is given up without a person. A written `0s` only says that the person is quick.
-    pub const fn is_automatic(&self) -> bool {
+    pub(crate) const fn is_automatic(&self) -> bool {
         self.automatic
     }
 }
@@ -233,7 +233,7 @@ pub struct Updates {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"incidents": "#incidents"}]))]
-pub struct Channels {
+pub(crate) struct Channels {
     /// The chat channel for incidents, including the `#`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^#[a-z0-9_-]{1,80}$"))]
@@ -273,7 +273,7 @@ pub struct Smtp {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"urlFile": "/etc/alertmanager/secrets/slack/url"}]))]
-pub struct Slack {
+pub(crate) struct Slack {
     /// The file that contains the webhook URL, which is a credential.
     #[schemars(extend("examples" = ["/etc/alertmanager/secrets/slack/url"]))]
     pub url_file: AbsolutePath,
@@ -283,7 +283,7 @@ pub struct Slack {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"urlFile": "/etc/alertmanager/secrets/dead-man/url"}]))]
-pub struct DeadMan {
+pub(crate) struct DeadMan {
     /// The file that contains the heartbeat URL, which is a credential.
     /// With several regions, each region that no global Prometheus scrapes has its own URL, in a file of this name with the suffix
     /// `-REGION`. With a shared URL, heartbeats from the other regions would hide an unreachable region.
@@ -319,7 +319,7 @@ fn drill_interval<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<S
 
 impl DrillInterval {
     /// The longest that may lie between two drills, in days; a month counts 31.
-    pub fn days(&self) -> u64 {
+    pub(crate) fn days(&self) -> u64 {
         match self.0.as_str() {
             "daily" => 1,
             "weekly" => 7,

@@ -172,14 +172,14 @@ impl Postgres {
     }
 
     /// The number of members per region on Kubernetes.
-    pub fn member_count(&self) -> u32 {
+    pub(crate) fn member_count(&self) -> u32 {
         self.members.unwrap_or(3)
     }
 }
 
 impl Consensus {
     /// The number of etcd members per region on Kubernetes.
-    pub fn member_count(&self) -> u32 {
+    pub(crate) fn member_count(&self) -> u32 {
         self.members.unwrap_or(3)
     }
 }
@@ -241,7 +241,7 @@ pub enum Replication {
 
 impl Replication {
     /// Whether a commit waits for a standby.
-    pub const fn is_synchronous(self) -> bool {
+    pub(crate) const fn is_synchronous(self) -> bool {
         !matches!(self, Self::Asynchronous)
     }
 }
@@ -273,7 +273,7 @@ pub struct Failover {
     /// Whether a watchdog resets the host if Patroni hangs; on hosts only.
     /// Without a watchdog, only the router keeps clients away from such a primary.
     #[serde(default)]
-    pub watchdog: Watchdog,
+    pub(crate) watchdog: Watchdog,
 }
 
 impl Default for Failover {
@@ -303,7 +303,7 @@ const fn yes() -> bool {
 /// Whether a watchdog device is used.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Watchdog {
+pub(crate) enum Watchdog {
     /// Not used.
     Disabled,
     /// Used if the host has one.

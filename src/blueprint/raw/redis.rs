@@ -91,7 +91,7 @@ pub struct Redis {
     /// The kind of data that Redis stores, which determines the cost of a lost key.
     #[serde(rename = "use", default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = Usage::default()))]
-    pub usage: Option<Usage>,
+    pub(crate) usage: Option<Usage>,
     /// Backup settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<RedisBackup>,
@@ -152,7 +152,7 @@ impl Redis {
     }
 
     /// The number of replicas of each primary, as written or by default.
-    pub fn replicas_per_shard(&self) -> u32 {
+    pub(crate) fn replicas_per_shard(&self) -> u32 {
         self.replicas_per_shard.unwrap_or(match self.topology() {
             Topology::Standalone => 0,
             // Each pod has one sentinel, and a failover needs three sentinels.
@@ -162,17 +162,17 @@ impl Redis {
     }
 
     /// The node timeout, as written or by default.
-    pub fn node_timeout(&self) -> Duration {
+    pub(crate) fn node_timeout(&self) -> Duration {
         self.node_timeout.unwrap_or(DEFAULT_NODE_TIMEOUT)
     }
 
     /// Whether the whole cluster stops when one shard is lost.
-    pub fn require_full_coverage(&self) -> bool {
+    pub(crate) fn require_full_coverage(&self) -> bool {
         self.require_full_coverage == Some(true)
     }
 
     /// The number of replicas that a write needs.
-    pub fn min_replicas_to_write(&self) -> u32 {
+    pub(crate) fn min_replicas_to_write(&self) -> u32 {
         self.min_replicas_to_write.unwrap_or(0)
     }
 
@@ -222,7 +222,7 @@ impl Redis {
     }
 
     /// Whether Sentinel decides which node is the primary.
-    pub fn is_sentinel(&self) -> bool {
+    pub(crate) fn is_sentinel(&self) -> bool {
         self.topology() == Topology::Sentinel
     }
 
@@ -292,7 +292,7 @@ impl Default for RedisSentinel {
 pub struct Persistence {
     /// The policy for syncing the append-only file to disk. `never` disables the file.
     #[serde(default)]
-    pub append_fsync: AppendFsync,
+    pub(crate) append_fsync: AppendFsync,
     /// The thresholds that trigger a snapshot: `SECONDS CHANGES`.
     #[serde(default = "default_snapshots")]
     #[schemars(inner(regex(pattern = r"^[1-9][0-9]{0,8} [1-9][0-9]{0,8}$")))]
@@ -316,7 +316,7 @@ impl Default for Persistence {
 /// The policy for syncing the append-only file to disk.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum AppendFsync {
+pub(crate) enum AppendFsync {
     /// After each write.
     Always,
     /// Once a second. About one second of writes is lost if a primary and all its replicas restart (F-RD-13).
@@ -446,7 +446,7 @@ const DEFAULT_SENTINEL_PORT: u16 = 26379;
 
 impl RedisPorts {
     /// The Sentinel port, as written or by default.
-    pub fn sentinel(self) -> u16 {
+    pub(crate) fn sentinel(self) -> u16 {
         self.sentinel.unwrap_or(DEFAULT_SENTINEL_PORT)
     }
 

@@ -57,7 +57,7 @@ pub struct Region {
     pub geo: Option<Geo>,
     /// The load balancer that DNS points to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub load_balancer: Option<LoadBalancer>,
+    pub(crate) load_balancer: Option<LoadBalancer>,
     /// The share of the primary region's replicas that always runs in this region.
     /// `0%` keeps the services at zero replicas, without an autoscaler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -137,7 +137,7 @@ pub enum Provider {
 
 impl Provider {
     /// Whether an alias record of Route 53 can lead to its load balancers; of `other` nothing is known.
-    pub const fn has_route_53_aliases(self) -> bool {
+    pub(crate) const fn has_route_53_aliases(self) -> bool {
         matches!(self, Self::Aws | Self::Other)
     }
 }
@@ -210,7 +210,7 @@ impl Continent {
 /// A load balancer in front of a region.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct LoadBalancer {
+pub(crate) struct LoadBalancer {
     /// The DNS name that the provider assigned to the load balancer.
     #[schemars(extend("examples" = ["shop-8c1f0e5d7a92b346.elb.us-east-1.amazonaws.com"]))]
     pub dns_name: DomainName,
@@ -241,7 +241,7 @@ impl LoadBalancer {
 
     /// Whether its health is that of its region. An application load balancer has a group of targets for each service, and counts as
     /// unhealthy as soon as one of them is empty (F-DN-07): the least of the services would take the region from all hosts.
-    pub fn speaks_for_region(&self) -> bool {
+    pub(crate) fn speaks_for_region(&self) -> bool {
         self.kind == LoadBalancerKind::Network
     }
 }
@@ -249,7 +249,7 @@ impl LoadBalancer {
 /// The kind of a load balancer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum LoadBalancerKind {
+pub(crate) enum LoadBalancerKind {
     /// Layer 7 (ALB).
     #[default]
     Application,
@@ -292,7 +292,7 @@ pub struct Platform {
     pub modules: BTreeMap<Name, super::Module>,
     /// The location of the CloudNativePG operator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cloudnative_pg: Option<CloudnativePg>,
+    pub(crate) cloudnative_pg: Option<CloudnativePg>,
     /// The image of scheduled dumps and backups on Kubernetes: the official PostgreSQL image, with curl, openssl and rclone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job_image: Option<super::Image>,
@@ -347,7 +347,7 @@ impl Default for Kubernetes {
 
 impl Kubernetes {
     /// The minor version.
-    pub fn minor(&self) -> u32 {
+    pub(crate) fn minor(&self) -> u32 {
         self.version
             .rsplit_once('.')
             .and_then(|(_, minor)| minor.parse().ok())
@@ -369,7 +369,7 @@ pub struct Secrets {
     pub store: Option<ObjectName>,
     /// Whether the secret store is for one namespace or the whole cluster.
     #[serde(default)]
-    pub store_kind: SecretStoreKind,
+    pub(crate) store_kind: SecretStoreKind,
     /// The interval at which External Secrets reads the secret store again.
     #[serde(default = "default_refresh")]
     pub refresh: Duration,
@@ -409,7 +409,7 @@ pub enum SecretsBackend {
 
 /// The kind of an External Secrets store.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum SecretStoreKind {
+pub(crate) enum SecretStoreKind {
     /// For the whole cluster.
     #[default]
     ClusterSecretStore,
@@ -448,7 +448,7 @@ impl Default for MonitoringAccess {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"namespace": "cnpg-system"}]))]
 #[non_exhaustive]
-pub struct CloudnativePg {
+pub(crate) struct CloudnativePg {
     /// The namespace of the operator and its Barman Cloud plugin. Default: `cnpg-system`. The NetworkPolicies admit it.
     #[schemars(extend("examples" = ["cnpg-system"]))]
     pub namespace: Name,

@@ -35,7 +35,7 @@ pub struct PodRequests {
 
 impl Resources {
     /// The CPU that is reserved.
-    pub fn cpu(&self) -> Cpu {
+    pub(crate) fn cpu(&self) -> Cpu {
         let default = default_cpu();
         self.requests
             .cpu
@@ -43,7 +43,7 @@ impl Resources {
     }
 
     /// The memory that is reserved.
-    pub fn memory(&self) -> Bytes {
+    pub(crate) fn memory(&self) -> Bytes {
         let default = default_memory();
         self.requests
             .memory
@@ -51,7 +51,7 @@ impl Resources {
     }
 
     /// The written memory limit, or else the written request. There is no default: it would kill pods unexpectedly.
-    pub fn memory_limit(&self) -> Option<Bytes> {
+    pub(crate) fn memory_limit(&self) -> Option<Bytes> {
         self.limits.memory.or(self.requests.memory)
     }
 }

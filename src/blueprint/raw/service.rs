@@ -82,13 +82,13 @@ pub struct Service {
     pub probes: Probes,
     /// Shutdown settings.
     #[serde(default)]
-    pub shutdown: Shutdown,
+    pub(crate) shutdown: Shutdown,
     /// The topology spread constraints for zones and nodes.
     #[serde(default)]
     pub spread: Spread,
     /// Rolling update settings.
     #[serde(default)]
-    pub rollout: Rollout,
+    pub(crate) rollout: Rollout,
     /// The number of pods that a node drain may evict at once (PodDisruptionBudget `maxUnavailable`).
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = 10_000))]
@@ -388,7 +388,7 @@ fn two_seconds() -> Duration {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"drain": "15s"}]))]
-pub struct Shutdown {
+pub(crate) struct Shutdown {
     /// The preStop delay: how long a terminating pod keeps serving, so that load balancers can stop sending it
     /// requests.
     #[serde(default = "ten_seconds")]
@@ -452,7 +452,7 @@ pub enum SpreadMode {
 /// Rolling update settings.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Rollout {
+pub(crate) struct Rollout {
     /// The number of pods that may be unavailable during a rollout.
     #[serde(default = "one")]
     pub max_unavailable: u32,

@@ -7,16 +7,16 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize};
 
 /// The form of a text for people: one line, without control characters, and not of blanks alone.
-pub const LINE: &str = concat!(
+pub(crate) const LINE: &str = concat!(
     r"^[^\x00-\x1F\x7F-\x9F\u2028\u2029\uFEFF]*",
     r"[^\s\u00A0\u1680\u2000-\u200F\u202F\u205F\u2060\u3000\x00-\x1F\x7F-\x9F\u2028\u2029\uFEFF]",
     r"[^\x00-\x1F\x7F-\x9F\u2028\u2029\uFEFF]*$"
 );
 /// The form of a name that another system gave: an ARN, a kubeconfig context, an account.
-pub const FOREIGN_NAME: &str = r"^[A-Za-z0-9][-A-Za-z0-9._:/@+=,~]*$";
+pub(crate) const FOREIGN_NAME: &str = r"^[A-Za-z0-9][-A-Za-z0-9._:/@+=,~]*$";
 
 /// The form of a host with its port.
-pub const HOST_PORT: &str = concat!(
+pub(crate) const HOST_PORT: &str = concat!(
     r"^[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4]",
     r"[0-9]{2}|655[0-2][0-9]|6553[0-5])$"
 );
@@ -26,7 +26,7 @@ pub const MAIL: &str = concat!(
     r"([-A-Za-z0-9]*[A-Za-z0-9])?)*$"
 );
 /// The form of a key of a Secret.
-pub const SECRET_KEY: &str = r"^[.]?[-_a-zA-Z0-9][-._a-zA-Z0-9]{0,251}$";
+pub(crate) const SECRET_KEY: &str = r"^[.]?[-_a-zA-Z0-9][-._a-zA-Z0-9]{0,251}$";
 /// The form of a schedule: five fields, of which the last two may have names, or a word such as `@daily`.
 pub(crate) const SCHEDULE: &str = r"^\s*(@[A-Za-z]+|([0-9*,/?-]+\s+){3}[0-9A-Za-z*,/?-]+\s+[0-9A-Za-z*,/?-]+)\s*$";
 

@@ -16,7 +16,7 @@ use crate::document::de::TEXT_OR_MAP;
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
 #[non_exhaustive]
-pub enum VirtualAddress {
+pub(crate) enum VirtualAddress {
     /// The address of a cluster that is in one region.
     One(Host),
     /// The address of each region that has one.
@@ -25,7 +25,7 @@ pub enum VirtualAddress {
 
 impl VirtualAddress {
     /// The address written for a region.
-    pub fn of(&self, region: &str) -> Option<&Host> {
+    pub(crate) fn of(&self, region: &str) -> Option<&Host> {
         match self {
             Self::One(address) => Some(address),
             Self::ByRegion(all) => all.get(region),

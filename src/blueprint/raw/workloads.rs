@@ -161,7 +161,7 @@ pub struct Job {
     pub retries: Option<u32>,
     /// The policy for a run that is due while the last one still runs; only with `schedule`. Default: `forbid`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub concurrency: Option<Concurrency>,
+    pub(crate) concurrency: Option<Concurrency>,
     /// The number of successful runs, and of failed ones, to keep with their logs; only with `schedule`. Default: 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 100), extend("examples" = [5]))]
@@ -172,7 +172,7 @@ pub struct Job {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Concurrency {
+pub(crate) enum Concurrency {
     /// The new run waits, or is skipped.
     Forbid,
     /// The new run stops the last one.

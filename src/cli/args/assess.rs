@@ -26,7 +26,7 @@ pub struct Assess {
     pub constants: bool,
     /// Show the state after a loss: `zone=NAME`, `region=NAME`, `host=NAME`, or `node=ZONE` for one node there. Repeatable.
     #[arg(long, value_name = "KIND=NAME", conflicts_with_all = ["explain", "solve", "constants"])]
-    pub lose: Vec<Loss>,
+    pub(crate) lose: Vec<Loss>,
     /// Show what breaks first at a multiple of the declared load, such as `10x`.
     #[arg(long, value_name = "FACTOR", conflicts_with_all = ["explain", "solve", "constants"])]
     pub load: Option<Load>,

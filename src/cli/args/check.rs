@@ -120,10 +120,10 @@ pub struct Check {
     pub excluded: Excluded,
     /// The directories that are excluded by their names.
     #[arg(skip)]
-    pub excluded_names: ExcludedNames,
+    pub(crate) excluded_names: ExcludedNames,
     /// The levels by path.
     #[arg(skip)]
-    pub path_levels: PathLevels,
+    pub(crate) path_levels: PathLevels,
     /// The names of the levels that come from the configuration, each with its place there.
     #[arg(skip)]
     pub configured: Vec<(String, String)>,

@@ -100,7 +100,7 @@ static MARKER_SEARCH: LazyLock<Option<AhoCorasick>> = LazyLock::new(|| {
 });
 
 /// The lines of a text that hold key material: their number, from 1, and what it is.
-pub fn lines_with_key_material(text: &str) -> Vec<(u32, &'static str)> {
+pub(crate) fn lines_with_key_material(text: &str) -> Vec<(u32, &'static str)> {
     let Some(marked) = MARKER_SEARCH.as_ref() else {
         return Vec::new();
     };
@@ -125,7 +125,7 @@ pub fn lines_with_key_material(text: &str) -> Vec<(u32, &'static str)> {
 }
 
 /// The kind of key, token or password in a line, if it unmistakably has one.
-pub fn key_material(line: &str) -> Option<&'static str> {
+pub(crate) fn key_material(line: &str) -> Option<&'static str> {
     if MARKER_SEARCH.as_ref().is_some_and(|marked| !marked.is_match(line)) {
         return None;
     }
@@ -171,7 +171,7 @@ pub fn key_material(line: &str) -> Option<&'static str> {
 }
 
 /// The kind of credential in a value: key material, or a connection string with a password.
-pub fn in_text(text: &str) -> Option<&'static str> {
+pub(crate) fn in_text(text: &str) -> Option<&'static str> {
     let mut end = 0;
     let connection = |word: &str| {
         end += word.len() + 1;

@@ -10,12 +10,14 @@ mod randomness;
 mod references;
 
 pub(crate) use forms::find_tokens;
-pub use forms::{in_text, key_material, lines_with_key_material};
-pub use names::is_credential_name;
+#[cfg(test)]
+pub(crate) use forms::key_material;
+pub(crate) use forms::{in_text, lines_with_key_material};
+pub(crate) use names::is_credential_name;
 use names::{NameEvidence, weigh_name};
 pub(crate) use names::{SettingOwner, has_credential_stem, is_secret_name_field, is_stand_in_name};
 use randomness::{has_mixed_classes, has_mixed_run, has_random_run};
-pub use references::{is_literal, is_placeholder};
+pub(crate) use references::{is_literal, is_placeholder};
 pub(crate) use references::{is_plain_word, is_reference, starts_with_slot};
 
 /// Whether a value that starts like a format slot is a password: one in ODBC's braces, or a URL-encoded one.

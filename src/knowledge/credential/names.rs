@@ -60,7 +60,7 @@ fn split_words(name: &str) -> Vec<String> {
 }
 
 /// Whether a name denotes a credential. Only its last words count: `TOKEN_URL`, `PASSWORD_MIN` and `MAX_TOKENS` do not.
-pub fn is_credential_name(name: &str) -> bool {
+pub(crate) fn is_credential_name(name: &str) -> bool {
     // Fast path: most names need no splitting.
     let end = name
         .trim_end_matches(|c: char| !c.is_ascii_alphanumeric())

@@ -142,7 +142,7 @@ pub(super) fn is_switch(text: &str) -> bool {
 }
 
 /// Whether a text is a literal value, rather than empty or a reference, URL, template or switch.
-pub fn is_literal(text: &str) -> bool {
+pub(crate) fn is_literal(text: &str) -> bool {
     !text.is_empty()
         && !text.starts_with(['/', '$', '%', '<', '*'])
         && !["$(", "${", "{{", "://"].iter().any(|part| text.contains(part))
@@ -151,7 +151,7 @@ pub fn is_literal(text: &str) -> bool {
 }
 
 /// Whether a whole value is an unfilled placeholder. Lower-case `todo`, and `<name>` inside a sentence, are not.
-pub fn is_placeholder(text: &str) -> bool {
+pub(crate) fn is_placeholder(text: &str) -> bool {
     const WORDS: [&str; 8] = [
         "CHANGE_ME",
         "CHANGEME",

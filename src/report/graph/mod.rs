@@ -32,7 +32,7 @@ pub enum Format {
 }
 
 /// Draws a blueprint.
-pub fn draw(blueprint: &Blueprint, format: Format) -> String {
+pub(crate) fn draw(blueprint: &Blueprint, format: Format) -> String {
     let graph = SystemDiagram::from_blueprint(blueprint);
     match format {
         Format::Mermaid => text::render_mermaid(&graph),

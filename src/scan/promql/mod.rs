@@ -13,7 +13,7 @@ pub(crate) use parser::{read, validate};
 
 /// An expression.
 #[derive(Debug)]
-pub enum Expression {
+pub(crate) enum Expression {
     /// A number.
     Number(f64),
     /// A text, such as the name of a label in `label_replace`.
@@ -30,7 +30,7 @@ pub enum Expression {
 
 /// The labels by which a binary operator pairs the series of its two sides.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum VectorMatching {
+pub(crate) enum VectorMatching {
     /// The default.
     AllLabels,
     /// The operator has `on` or `ignoring`.
@@ -39,7 +39,7 @@ pub enum VectorMatching {
 
 /// A selector of series.
 #[derive(Debug)]
-pub struct Series {
+pub(crate) struct Series {
     /// The metric name, also from `__name__`; empty if there is none.
     pub name: String,
     /// The label matchers.
@@ -52,7 +52,7 @@ pub struct Series {
 
 /// A label matcher.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Matcher {
+pub(crate) struct Matcher {
     /// The label.
     pub label: String,
     /// `=`, `!=`, `=~` or `!~`.
@@ -63,21 +63,21 @@ pub struct Matcher {
 
 impl Matcher {
     /// Whether the operator is `=` or `=~`.
-    pub fn is_positive(&self) -> bool {
+    pub(crate) fn is_positive(&self) -> bool {
         matches!(self.operator, "=" | "=~")
     }
 }
 
 impl Series {
     /// Whether a label must have a value.
-    pub fn requires_label(&self, label: &str, value: &str) -> bool {
+    pub(crate) fn requires_label(&self, label: &str, value: &str) -> bool {
         self.matchers
             .iter()
             .any(|matcher| matcher.label == label && matcher.operator == "=" && matcher.value == value)
     }
 
     /// The value of a label's first `=` or `=~` matcher.
-    pub fn label_value(&self, label: &str) -> Option<&str> {
+    pub(crate) fn label_value(&self, label: &str) -> Option<&str> {
         let mut positive = self
             .matchers
             .iter()
@@ -88,7 +88,7 @@ impl Series {
 
 /// The labels that an aggregation keeps.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Kept {
+pub(crate) enum Kept {
     /// None.
     None,
     /// These.
@@ -110,7 +110,7 @@ impl Kept {
 
 impl Expression {
     /// The direct subexpressions.
-    pub fn children(&self) -> impl DoubleEndedIterator<Item = &Self> {
+    pub(crate) fn children(&self) -> impl DoubleEndedIterator<Item = &Self> {
         let (several, pair) = match self {
             Self::Call(_, parts) | Self::Aggregation(_, _, parts) => (parts.as_slice(), [None, None]),
             Self::Binary(_, left, right, _) => (&[][..], [Some(&**left), Some(&**right)]),
@@ -120,7 +120,7 @@ impl Expression {
     }
 
     /// This expression and its descendants, in pre-order.
-    pub fn walk(&self) -> impl Iterator<Item = &Self> {
+    pub(crate) fn walk(&self) -> impl Iterator<Item = &Self> {
         let mut open = vec![self];
         std::iter::from_fn(move || {
             let next = open.pop()?;
@@ -130,7 +130,7 @@ impl Expression {
     }
 
     /// All series below it.
-    pub fn series(&self) -> impl Iterator<Item = &Series> {
+    pub(crate) fn series(&self) -> impl Iterator<Item = &Series> {
         self.walk().filter_map(|part| match part {
             Self::Series(series) => Some(series),
             _ => None,
@@ -138,7 +138,7 @@ impl Expression {
     }
 
     /// Whether a function or an aggregation of one of these names is below it.
-    pub fn calls_any(&self, names: &[&str]) -> bool {
+    pub(crate) fn calls_any(&self, names: &[&str]) -> bool {
         self.walk().any(|part| match part {
             Self::Call(name, _) | Self::Aggregation(name, _, _) => names.contains(name),
             _ => false,
@@ -146,19 +146,19 @@ impl Expression {
     }
 
     /// Whether an operator is below it.
-    pub fn has_operator(&self, operator: &str) -> bool {
+    pub(crate) fn has_operator(&self, operator: &str) -> bool {
         self.walk()
             .any(|part| matches!(part, Self::Binary(op, _, _, _) if *op == operator))
     }
 
     /// The comparisons with a number in it: what is compared, the operator as if the number stood on the right, the
     /// number.
-    pub fn comparisons(&self) -> impl Iterator<Item = (&Self, &'static str, f64)> {
+    pub(crate) fn comparisons(&self) -> impl Iterator<Item = (&Self, &'static str, f64)> {
         self.walk().filter_map(Self::as_comparison)
     }
 
     /// This expression as a comparison, with the number on the right.
-    pub fn as_comparison(&self) -> Option<(&Self, &'static str, f64)> {
+    pub(crate) fn as_comparison(&self) -> Option<(&Self, &'static str, f64)> {
         let Self::Binary(op, left, right, _) = self else {
             return None;
         };

@@ -195,7 +195,7 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
 }
 
 /// PUTs metrics to a Pushgateway group, replacing its previous ones.
-pub fn push(url: &str, text: &str, options: QueryOptions) -> Result<(), SourceError> {
+pub(crate) fn push(url: &str, text: &str, options: QueryOptions) -> Result<(), SourceError> {
     let client = JsonHttpClient::new(options)?;
     let hint = "use the URL of a Pushgateway group: http://HOST:9091/metrics/job/hagen_diff";
     let request = prepare_request(client.agent.put(url), url, PUSH_HEADERS)

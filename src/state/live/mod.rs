@@ -23,7 +23,7 @@ use super::datastores::{DatastoreAnswers, DatastoreQueries, OpenSlots};
 use super::{Deployed, Dynamic, Layout, Loaded, Node, QueryOptions, SourceError, State, Wanted};
 use crate::kubernetes::api::ClusterApi;
 
-pub use http::push;
+pub(crate) use http::push;
 pub(crate) use kubeconfig::context_name;
 
 /// Queries all requested sources: the API servers concurrently, the others in sequence. The dry runs use the field
