@@ -32,6 +32,18 @@ fn changed_paths<'a>(one: &'a str, other: &'a str) -> BTreeSet<&'a str> {
         .collect()
 }
 
+/// Copies a stored tree to `out`, and returns its lock.
+fn copy_tree(tree: &Path, shell: &Shell) -> Lock {
+    let text = std::fs::read_to_string(tree.join("hagen.lock.json")).unwrap();
+    let lock = Lock::parse(text.as_bytes()).unwrap();
+    shell.write("out/hagen.lock.json", &text);
+    for file in &lock.files {
+        let text = std::fs::read_to_string(tree.join(&file.path)).unwrap();
+        shell.write(&format!("out/{}", file.path), &text);
+    }
+    lock
+}
+
 #[test]
 fn one_version_gives_the_same_bytes_and_the_changelog_names_what_a_new_one_changes() {
     let mut now = String::new();
@@ -90,15 +102,7 @@ fn one_version_gives_the_same_bytes_and_the_changelog_names_what_a_new_one_chang
 fn a_tree_of_an_earlier_version_is_named_as_that_and_upgraded_without_force() {
     for tree in fixture(&data_path("trees")).iter().flat_map(|version| fixture(version)) {
         let shell = Shell::new();
-        let text = std::fs::read_to_string(tree.join("hagen.lock.json")).unwrap();
-        let lock = Lock::parse(text.as_bytes()).unwrap();
-        shell.write("out/hagen.lock.json", &text);
-        for file in &lock.files {
-            shell.write(
-                &format!("out/{}", file.path),
-                &std::fs::read_to_string(tree.join(&file.path)).unwrap(),
-            );
-        }
+        let lock = copy_tree(&tree, &shell);
         std::fs::copy(
             data_path(&format!("blueprints/{}.yaml", stem(&tree))),
             shell.path().join("b.yaml"),
@@ -180,5 +184,41 @@ fn the_gate_compares_with_the_recovery_targets_of_an_earlier_version() {
         shell.run(gate).lacks("now fails").lacks("has no readable");
         shell.edit("b.yaml", "zones: [zone-a, zone-b, zone-c]", "zones: [zone-a]");
         shell.run(gate).exits(1).prints("services.web");
+    }
+}
+
+/// The samples are the Kubernetes objects of the blueprint `one-service` at epoch 2, whose lock has form 3.
+#[test]
+fn the_epoch_in_the_lock_of_an_earlier_version_is_kept() {
+    let blueprint = std::fs::read_to_string(data_path("blueprints/one-service.yaml")).unwrap();
+    for tree in fixture(&data_path("epochs")) {
+        let shell = Shell::with_overlay(&blueprint, "metadata: {epoch: 2}");
+        assert_eq!(copy_tree(&tree, &shell).epoch, 2);
+        shell.run("render b.yaml -o out").exits(2).prints("out has epoch 2");
+        shell.run("render b.yaml o.yaml -o out").exits(0);
+        shell.run("render b.yaml o.yaml -o out --check").exits(0);
+    }
+}
+
+/// The samples are what the `apply.sh` of `active-passive` left in an empty zone.
+#[test]
+fn the_dns_registry_of_an_earlier_version_names_its_records() {
+    let blueprint = std::fs::read_to_string(data_path("blueprints/active-passive.yaml")).unwrap();
+    for zone in fixture(&data_path("zones")) {
+        let shell = Shell::with_blueprint(&blueprint);
+        for name in ["records.json", "checks.json"] {
+            shell.write(name, &std::fs::read_to_string(zone.join(name)).unwrap());
+        }
+        let diff = "diff b.yaml --only dns --against records.json --against checks.json";
+        shell.run(diff).exits(0);
+
+        // Only the registry says whose records these are once the blueprint has another host.
+        shell.write(
+            "b.yaml",
+            &blueprint
+                .replace("desk.example.com", "help.example.com")
+                .replace("    desk:\n      routing", "    help:\n      routing"),
+        );
+        shell.run(diff).exits(1).prints("- Record desk.example.com");
     }
 }

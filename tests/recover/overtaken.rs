@@ -89,3 +89,18 @@ fn a_damaged_record_stops_the_run() {
     night.run(RUN).exits(2).prints("current.json");
     assert_eq!(night.changes(), "");
 }
+
+#[test]
+fn the_record_of_0_6_0_overtakes_another_plan() {
+    let night = Outage::new();
+    night.run(DECIDE).exits(0);
+    night.run(RUN).exits(0);
+    let mut stored = json(include_str!("../released/records/0.6.0.json"));
+    stored["main"]["plan"] = "another".into();
+    stored["main"]["epoch"] = 2.into();
+    write_record(&night, &stored.to_string());
+    night
+        .run(RUN)
+        .exits(1)
+        .prints("another plan has changed the server of postgres.main: \"east is lost\"");
+}

@@ -169,3 +169,19 @@ fn lists_of_users_follow_their_passwords_and_keep_other_users() {
     set_value(&shell, redis, "app-password", None);
     assert_refuses(&shell, "", "was made from another password");
 }
+
+#[test]
+fn the_directory_of_0_6_0_keeps_its_values() {
+    let shell = system(include_str!("../../released/blueprints/minimal.yaml"));
+    let stored = include_str!("../../released/secrets/0.6.0/home/postgres-main.yaml");
+    shell.write("stored.yaml", stored);
+    shell.write("kept/home/postgres-main.yaml", stored);
+    bash(&shell, &format!("{APPLY} kept")).exits(0);
+
+    for key in manifest(&shell, "stored")["data"].as_object().unwrap().keys() {
+        for place in ["clusters", "kept"] {
+            let path = format!("{place}/home/postgres-main");
+            assert_eq!(value(&shell, &path, key), value(&shell, "stored", key), "{path}: {key}");
+        }
+    }
+}
