@@ -257,3 +257,39 @@ fn without_a_project_nothing_is_rendered_for_google() {
     shell.run("render b.yaml o.yaml -o out").exits(0).prints("BP168");
     assert!(shell.files("out").iter().all(|file| !file.ends_with(".tf")));
 }
+
+#[test]
+fn a_written_default_is_not_taken_for_a_setting_without_effect() {
+    let defaults = "services: {relay: {security: {runAsUser: 10001, writable: [/tmp]}}}
+redis: {bus: {ports: {sentinel: 26379}}}
+dns: {records: {relay: {health: {path: /health/ready}}}}";
+    Shell::with_overlay(RELAY, defaults)
+        .run("validate b.yaml o.yaml")
+        .exits(0);
+
+    for setting in [
+        "services: {relay: {security: {runAsUser: 1000}}}",
+        "redis: {bus: {ports: {sentinel: 26380}}}",
+        "dns: {records: {relay: {health: {path: /up}}}}",
+    ] {
+        Shell::with_overlay(RELAY, setting)
+            .run("validate b.yaml o.yaml")
+            .exits(1);
+    }
+}
+
+#[test]
+fn advice_is_tried_with_the_alerts_of_cloud_monitoring() {
+    let row = |overlay: &str| {
+        let report = Shell::with_overlay(RELAY, overlay)
+            .run("assess b.yaml o.yaml --format json")
+            .out;
+        let report: Value = serde_json::from_str(&report).unwrap();
+        let mut scenarios = report["scenarios"].as_array().unwrap().iter();
+        scenarios.find(|scenario| scenario["id"] == "bad-deployment").unwrap()["rows"][0]["outage"].clone()
+    };
+    let advice = row("")["mends"]["gainsMost"].clone();
+    assert_eq!(advice["field"], "monitoring.alerts.ErrorBudgetBurn14x.for");
+    let followed = row("monitoring: {alerts: {ErrorBudgetBurn14x: {for: 30s}}}");
+    assert_eq!(followed["worst"], advice["worst"]);
+}
