@@ -298,7 +298,7 @@ fn a_comment_does_not_quote_runbooks() {
 }
 
 #[test]
-fn another_major_version_of_postgresql_is_stopped_wherever_the_image_shows_it() {
+fn another_major_version_of_postgresql_is_stopped_in_the_name_and_in_the_tag() {
     let blueprint = include_str!("../../examples/guides/change/blueprint.yaml");
     let overlay = |image: &str| format!("postgres: {{main: {{image: 'registry.example.com/{image}'}}}}");
     for (old, new, status) in [

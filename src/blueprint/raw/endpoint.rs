@@ -10,7 +10,7 @@ use super::Destination;
 const LABEL: &str = "[A-Za-z0-9]([-A-Za-z0-9]{0,61}[A-Za-z0-9])?";
 const PORT: &str = "([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])";
 
-/// The schema of `Destination::endpoint`, whose released type stays `Host`.
+/// The schema of `Destination::endpoint`. Unlike that of a `Host`, it allows a port.
 pub(super) struct StoreEndpoint;
 
 impl JsonSchema for StoreEndpoint {

@@ -3,7 +3,7 @@
 use crate::render::ArtifactKind;
 use crate::render::artifact::DASHBOARD_KEY;
 
-/// The program that a file configures. It is finer than the released [`ArtifactKind`].
+/// The program that a file configures. It is finer than [`ArtifactKind`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum FileFormat {
     Patroni,

@@ -32,7 +32,7 @@ pub(crate) struct Catalog {
 }
 
 static BUILT_IN: LazyLock<Catalog> = LazyLock::new(Catalog::built_in);
-/// Engines are looked up far below the library's released functions, which cannot take another argument.
+/// Engines are looked up deep inside the readers, so the catalog is not passed down as an argument.
 static EXTENDED: RwLock<Option<&'static Catalog>> = RwLock::new(None);
 
 /// The catalog of this run.

@@ -122,7 +122,7 @@ impl ReadyTopic {
 pub(crate) enum ReadyState {
     /// Worth knowing, and no part of the verdict.
     Note,
-    /// A note that asks for attention. In JSON its state is `note`, because scripts rely on the four released states.
+    /// A note that asks for attention. In JSON its state is `note`, because scripts rely on its four documented states.
     Warning,
     Ok,
     Unknown,
