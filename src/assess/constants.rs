@@ -46,9 +46,8 @@ constants! {
     OPERATOR_ELECTION = "operator-election", Time::new(0, 0, 20_000), Guess, Machine,
         "another replica of the operator takes over, if its node was lost too", "F-CN-125",
         "two replicas of the operator";
-    OPERATOR_PLUGIN = "operator-plugin", Time::new(0, 0, 120_000), Guess, Machine,
-        "the backup plugin and the operator return, if their node was lost too", "F-CN-125",
-        "both with tolerationSeconds 10";
+    OPERATOR_PLUGIN = "operator-plugin", Time::new(0, 0, 110_000), Guess, Machine,
+        "the evicted operator and its backup plugin run again", "F-CN-125", "CloudNativePG 1.30";
     OPERATOR_LEASE = "operator-lease", Time::new(1_000, 15_000, 17_000), Vendor, Machine,
         "the old primary's lease expires", "F-CN-127", "CloudNativePG 1.30";
     OPERATOR_PROMOTE = "operator-promote", Time::new(1_000, 3_000, 5_000), Measured, Machine,

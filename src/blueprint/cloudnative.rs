@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::service::DEFAULT_TOLERATION;
 use super::units::Duration;
 use super::{Blueprint, Postgres, Region, cron, names, raw};
 use crate::knowledge::image::ImageName;
@@ -243,11 +244,19 @@ impl Blueprint {
 
     /// The namespace of the operator and its plugin.
     pub(crate) fn operator_namespace(&self) -> &str {
-        self.spec
-            .platform
-            .cloudnative_pg
-            .as_ref()
-            .map_or("cnpg-system", |operator| operator.namespace.as_str())
+        self.written_operator_namespace().unwrap_or("cnpg-system")
+    }
+
+    pub(super) fn written_operator_namespace(&self) -> Option<&str> {
+        Some(self.spec.platform.cloudnative_pg.as_ref()?.namespace.as_ref()?.as_str())
+    }
+
+    /// The time for which the operator and its plugin stay bound to a lost node.
+    pub(crate) fn operator_toleration(&self) -> Duration {
+        let operator = self.spec.platform.cloudnative_pg.as_ref();
+        operator
+            .and_then(|operator| operator.toleration)
+            .unwrap_or(DEFAULT_TOLERATION)
     }
 
     /// The one destination of a cluster under the operator.

@@ -64,7 +64,7 @@ impl Blueprint {
 
     /// Whether the operator may run in any namespace: it was installed before hagen, and the blueprint names none.
     pub(crate) fn lacks_operator_namespace(&self, cluster: &Postgres) -> bool {
-        self.spec.platform.cloudnative_pg.is_none() && self.merged_cluster(cluster).keeps(KeptGroup::Network)
+        self.written_operator_namespace().is_none() && self.merged_cluster(cluster).keeps(KeptGroup::Network)
     }
 
     /// The archive from which a cluster without data starts.

@@ -34,6 +34,9 @@ pub(crate) const LIVENESS: ProbeDefault = ProbeDefault {
 /// The default probe timeout, in seconds (F-K8-04).
 pub(crate) const PROBE_TIMEOUT: u32 = 2;
 
+/// The toleration that Kubernetes adds to a pod without one (F-K8-02).
+pub(crate) const DEFAULT_TOLERATION: Duration = Duration::from_secs(300);
+
 /// The default start time of a pod.
 pub(crate) const START: Duration = Duration::from_secs(30);
 

@@ -9,6 +9,7 @@ use super::versions::OutsideProgram;
 use super::{platform, pods};
 use crate::blueprint::cloudnative::{METRICS_PORT, PORT, STATUS_PORT};
 use crate::blueprint::raw::cluster_spec::KeptGroup;
+use crate::blueprint::service::DEFAULT_TOLERATION;
 use crate::blueprint::{Blueprint, Postgres, names};
 use crate::document::Path;
 use crate::path;
@@ -197,6 +198,24 @@ fn cnpg_regions(blueprint: &Blueprint, picks: impl Fn(&Postgres) -> bool) -> Vec
     all.map(|region| region.name.clone()).collect()
 }
 
+/// No failover starts while the operator is bound to a lost node (F-CN-125).
+fn toleration_requirement(blueprint: &Blueprint) -> String {
+    const TAINTS: &str = "node.kubernetes.io/not-ready and node.kubernetes.io/unreachable";
+    let toleration = blueprint.operator_toleration();
+    if toleration == DEFAULT_TOLERATION {
+        format!(
+            "If its node is lost too, a failover waits {toleration:#} for it, as the recovery times assume. To shorten \
+             that wait, give it tolerationSeconds: 10 for {TAINTS}, and set platform.cloudnativePg.toleration: 10s."
+        )
+    } else {
+        format!(
+            "No failover happens while the operator is down. Give it tolerationSeconds: {} for {TAINTS}, as the \
+             recovery times assume.",
+            toleration.secs()
+        )
+    }
+}
+
 /// The operator and its plugin, each with the field that asks for it and the regions that need it.
 pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<String>, String)> {
     let mut namespace = blueprint.operator_namespace().to_owned();
@@ -208,11 +227,9 @@ pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<St
     }
     let operator = blueprint.cnpg_clusters().next().map(|cluster| {
         let versions = OutsideProgram::CloudnativePg.versions().requirement();
-        // See F-CN-125.
         let text = format!(
-            "The CloudNativePG operator ({versions}) in the namespace {namespace}. No failover happens while the \
-             operator is down: run two replicas in different zones, and set tolerationSeconds: 10 for \
-             node.kubernetes.io/not-ready and node.kubernetes.io/unreachable. The default is 300."
+            "The CloudNativePG operator ({versions}) in the namespace {namespace}. {}",
+            toleration_requirement(blueprint)
         );
         (
             path!["postgres", &cluster.name, "manager"],
@@ -229,8 +246,7 @@ pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<St
             // See F-CN-125.
             let text = format!(
                 "The Barman Cloud plugin ({versions}) in the namespace {namespace}, and cert-manager for its \
-                 certificates. No failover happens while its pod is down: give it the same tolerationSeconds: 10 as \
-                 the operator."
+                 certificates. No failover happens while its pod is down, so give it the tolerations of the operator."
             );
             (
                 path!["postgres", &cluster.name, "backup"],

@@ -9,6 +9,7 @@ use super::running_pods::{RunningPods, may_lie_in};
 use crate::blueprint::pod_fields::PodFields;
 use crate::blueprint::raw::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::raw::{SpreadMode, WorkloadKind, placement_rules};
+use crate::blueprint::service::DEFAULT_TOLERATION;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, Service, names};
 use crate::diagnostics::{Diagnostic, Place};
@@ -19,9 +20,6 @@ use crate::kubernetes::requests::quantity;
 pub(crate) use crate::kubernetes::scheduling::PodDomain;
 use crate::kubernetes::scheduling::{MemberSpread, PlacementRule, PlacementRules, RuleKind, Separation};
 use crate::path;
-
-/// The toleration that Kubernetes adds to a pod without one (F-K8-02).
-pub(crate) const DEFAULT_TOLERATION: Duration = Duration::from_secs(300);
 
 const DOMAINS: [PodDomain; 2] = [PodDomain::Node, PodDomain::Zone];
 
@@ -268,7 +266,7 @@ impl PodProfile {
 }
 
 /// The time for which the first matching toleration keeps a pod on an unreachable node. `None` is forever.
-fn eviction_time(tolerations: &[Value]) -> Option<Duration> {
+pub(crate) fn eviction_time(tolerations: &[Value]) -> Option<Duration> {
     let matches = |toleration: &&Value| {
         let [key, effect] = ["key", "effect"].map(|key| toleration[key].as_str().unwrap_or_default());
         matches!(key, "" | "node.kubernetes.io/unreachable") && matches!(effect, "" | "NoExecute")

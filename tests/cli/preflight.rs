@@ -379,3 +379,25 @@ fn an_accepted_gateway_class_still_needs_its_controller() {
     cluster.at(DEPLOYMENTS)[2]["status"] = json!({});
     cluster.run("").prints("edge/envoy-gateway has no ready pod");
 }
+
+#[test]
+fn the_operator_must_leave_a_lost_node_as_soon_as_the_estimates_assume() {
+    let mut cluster = StarterCluster::new();
+    cluster.run("").exits(0);
+
+    cluster.set_overlay("platform: {cloudnativePg: {toleration: 10s}}");
+    let short = json!({"key": "node.kubernetes.io/unreachable", "operator": "Exists", "tolerationSeconds": 10});
+    cluster.at(DEPLOYMENTS)[0]["spec"]["template"]["spec"]["tolerations"] = json!([short]);
+    cluster
+        .has_one_problem("stays on a lost node for 5 min")
+        .prints("patch deployment plugin");
+
+    // The patch must keep the toleration that lets the plugin run on its nodes.
+    cluster.at(DEPLOYMENTS)[1]["spec"]["template"]["spec"]["tolerations"] = json!([{"operator": "Exists"}]);
+    cluster
+        .has_one_problem("stays on a lost node forever")
+        .prints(r#"},{"operator":"Exists"}]"#);
+
+    cluster.at(DEPLOYMENTS)[1]["spec"]["template"]["spec"]["tolerations"] = json!([short]);
+    cluster.run("").exits(0);
+}

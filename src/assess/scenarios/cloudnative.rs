@@ -11,11 +11,12 @@ use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::Requirement;
 use crate::assess::survival::standby;
 use crate::assess::time::Time;
-use crate::blueprint::Postgres;
 use crate::blueprint::raw::Replication;
 use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::service::START;
 use crate::blueprint::units::Duration;
+use crate::blueprint::{Blueprint, Postgres};
+use crate::path;
 
 pub(super) type CnpgPart<'a> = SystemPart<'a, Postgres>;
 
@@ -73,16 +74,24 @@ pub(super) fn failover_delay(cluster: &CnpgPart<'_>) -> Derivation {
 }
 
 /// The failover after the loss of the primary's node, which the operator or its plugin may have shared.
-pub(crate) fn failover_time(cluster: &CnpgPart<'_>) -> Derivation {
-    let away = if cluster.spec.backup.is_some() {
-        constant::OPERATOR_PLUGIN
-    } else {
-        constant::OPERATOR_ELECTION
-    };
+fn failover_time(cluster: &CnpgPart<'_>) -> Derivation {
     node_loss_detection(cluster)
-        .then(cluster.constant_term(away))
+        .then(operator_eviction(cluster.blueprint))
+        .then(cluster.constant_term(constant::OPERATOR_PLUGIN))
         .then(failover_delay(cluster))
         .then(takeover_time(cluster))
+}
+
+/// As released, the operator and its plugin have one pod each, and the blueprint cannot say where those run.
+fn operator_eviction(blueprint: &Blueprint) -> Term {
+    let toleration = blueprint.operator_toleration();
+    Term::new(
+        "operator-eviction",
+        "Kubernetes evicts the operator and its backup plugin, if their node was lost too",
+        Time::new(0, 0, toleration.millis()),
+        "their tolerationSeconds (X-K8-5, F-CN-125)",
+    )
+    .with_input(&path!["platform", "cloudnativePg", "toleration"], toleration)
 }
 
 /// The operator has no limit for the lag of the standby that it promotes.

@@ -11,8 +11,9 @@ use crate::assess::survival::volumes::VolumeFault;
 use crate::assess::time::Time;
 use crate::blueprint::Service;
 use crate::blueprint::raw::WorkloadKind;
+use crate::blueprint::service::DEFAULT_TOLERATION;
 use crate::path;
-use crate::plan::pod_profile::{DEFAULT_TOLERATION, PodDomain, PodProfile};
+use crate::plan::pod_profile::{PodDomain, PodProfile};
 use crate::plan::pod_volumes::{PodVolume, VolumeOrigin};
 
 /// The most pods that `lost_domains` out of `domains` zones or nodes can hold together, if the pod counts of any two

@@ -297,7 +297,7 @@ pub struct Platform {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"network": {"source": "app.terraform.io/example/network/aws"}}]))]
     pub modules: BTreeMap<Name, super::Module>,
-    /// The location of the CloudNativePG operator.
+    /// Your installation of the CloudNativePG operator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) cloudnative_pg: Option<CloudnativePg>,
     /// The image of scheduled dumps and backups on Kubernetes: the official PostgreSQL image, with curl, openssl and rclone.
@@ -457,15 +457,21 @@ impl Default for MonitoringAccess {
     }
 }
 
-/// The location of the CloudNativePG operator.
+/// Your installation of the CloudNativePG operator.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"namespace": "cnpg-system"}]))]
 #[non_exhaustive]
 pub(crate) struct CloudnativePg {
     /// The namespace of the operator and its Barman Cloud plugin. Default: `cnpg-system`. The NetworkPolicies admit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["cnpg-system"]))]
-    pub namespace: Name,
+    pub namespace: Option<Name>,
+    /// The `tolerationSeconds` that you have given the operator and its plugin for a lost node. No failover starts until they run again.
+    /// Default: 5m, as in their own manifests. hagen does not change them; `hagen preflight` checks the value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["10s"]))]
+    pub toleration: Option<Duration>,
 }
 
 /// A level of the Pod Security Standards.

@@ -13,9 +13,8 @@ use crate::assess::time::Time;
 use crate::blueprint::raw::ConsensusKind;
 use crate::blueprint::raw::declared_stores::{FailoverMode, HelperRole, ReplicationMode, RunBy};
 use crate::blueprint::redis_failover::RedisTimers;
-use crate::blueprint::service::START;
+use crate::blueprint::service::{DEFAULT_TOLERATION, START};
 use crate::blueprint::units::Duration;
-use crate::plan::pod_profile::DEFAULT_TOLERATION;
 
 /// Patroni's defaults (F-PT-01).
 const PATRONI_TTL: Duration = Duration::from_secs(30);

@@ -1,5 +1,4 @@
 """CloudNativePG and its Barman Cloud plugin as pods on the real nodes, from the manifests of their releases."""
-import json
 import os
 import pathlib
 import re
@@ -34,16 +33,6 @@ def install():
     objects = [found for found in operator + certificates + plugin if not found["apiVersion"].startswith("cert-manager.io/")]
     run(*KUBECTL, "apply", "--server-side", "--filename=-", given=yaml.dump_all(objects, Dumper=yaml.CSafeDumper))
     wait("the operator and its plugin run", PATIENCE, lambda: run(*KUBECTL, "wait", "--for=condition=Available", "deployments", "--all"), startup=True)
-
-
-def shorten_tolerations():
-    """Follows docs/cloudnative-pg.md. As released, both pods stay on a lost node for 300 s, and no failover happens meanwhile."""
-    tolerations = [{"key": f"node.kubernetes.io/{state}", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 10}
-                   for state in ("not-ready", "unreachable")]
-    patch = json.dumps({"spec": {"template": {"spec": {"tolerations": tolerations}}}})
-    for deployment in run(*KUBECTL, "get", "deployments", "--output=name").split():
-        run(*KUBECTL, "patch", deployment, "--patch", patch)
-        run(*KUBECTL, "rollout", "status", deployment, f"--timeout={PATIENCE}s")
 
 
 def read_manifest(name):

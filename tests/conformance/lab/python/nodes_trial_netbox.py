@@ -64,7 +64,6 @@ def run_job(ingress: Ingress) -> None:
 def trial(system: System) -> None:
     nodes_applications.prepare(system, "netbox")
     nodes_operator.install()
-    nodes_operator.shorten_tolerations()
     nodes_operator.provide_images(system)
     nodes_applications.release(system)
     nodes_operator.wait_until_protected(system)

@@ -1,6 +1,6 @@
 //! Whether a controller runs for each custom resource that is rendered. Its CRDs alone do not show that.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::super::operators::{CERT_MANAGER, CNPG, KNOWN_OPERATORS, KnownOperator, PLUGIN};
 use super::super::result::{ReadyResult, ReadyTopic};
@@ -8,7 +8,10 @@ use super::apis::UnservedKinds;
 use super::check::{ClusterCheck, access_advice};
 use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::knowledge::image::{ImageName, image_program};
+use crate::knowledge::shell::shell_word;
+use crate::kubernetes::node_selection::NODE_LOSS_TAINTS;
 use crate::kubernetes::tree::ObjectTree;
+use crate::plan::pod_profile::eviction_time;
 use crate::plan::versions::{OutsideProgram, VersionSupport};
 
 const TOPIC: ReadyTopic = ReadyTopic::Operator;
@@ -118,6 +121,7 @@ pub(super) fn check_operators(check: &ClusterCheck<'_>, kinds: &mut UnservedKind
             let fault = find_fault(check, &deployments, operator, deployment);
             results.push(fault.unwrap_or_else(|| running(name, deployment)));
             results.extend(check_version(operator, deployment));
+            results.extend(check_toleration(check, operator, deployment));
         } else if let Some(why) = &deployments.gap {
             results.push(TOPIC.unknown(name, why, access_advice("list Deployments in all namespaces")));
         } else if lacks_kinds {
@@ -215,6 +219,40 @@ fn find_fault(
         return Some(TOPIC.problem(name, seen, format!("install the plugin in {wanted}")));
     }
     None
+}
+
+/// No failover starts while CloudNativePG or its plugin is bound to a lost node, and the estimates count on a limit.
+fn check_toleration(check: &ClusterCheck<'_>, operator: &KnownOperator, deployment: &Value) -> Option<ReadyResult> {
+    if ![CNPG.program, PLUGIN.program].contains(&operator.program) {
+        return None;
+    }
+    let assumed = check.blueprint.operator_toleration();
+    let tolerations = deployment.at("spec.template.spec.tolerations").items();
+    let stay = match eviction_time(tolerations) {
+        Some(time) if time <= assumed => return None,
+        Some(time) => format!("for {time:#}"),
+        None => "forever".to_owned(),
+    };
+
+    // A patch replaces the whole list. The first toleration that matches counts, so the new ones come first.
+    let limited = NODE_LOSS_TAINTS.map(
+        |key| json!({"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": assumed.secs()}),
+    );
+    let others = tolerations
+        .iter()
+        .filter(|it| !NODE_LOSS_TAINTS.contains(&it.text("key")));
+    let all = Vec::from_iter(limited.iter().chain(others));
+    let patch = json!({"spec": {"template": {"spec": {"tolerations": all}}}});
+
+    let seen = format!("stays on a lost node {stay}, but platform.cloudnativePg.toleration is {assumed}");
+    let fix = format!(
+        "{} --namespace {} patch deployment {} --patch {}",
+        check.kubectl(),
+        shell_word(namespace_of(deployment)),
+        shell_word(deployment.text("metadata.name")),
+        shell_word(&patch.to_string())
+    );
+    Some(TOPIC.problem(operator.program.versions().name, seen, fix))
 }
 
 /// Returns nothing for a supported version, or if the table of versions has no lower limit.
