@@ -37,8 +37,8 @@ pub(crate) struct Connection {
     pub peer: Peer,
     /// The namespaces that the other end may be in, judging by its host names.
     namespaces: Vec<Peer>,
-    /// The router of a Redis under Sentinel, which a client may use instead of the nodes.
-    router: Option<Peer>,
+    /// The way to the router of a Redis under Sentinel, which a client may use instead of the nodes.
+    pub router: Option<Flow>,
     /// The peer's TCP ports.
     pub ports: Vec<u16>,
     /// The part of a rendered data store that takes the connection, and its region.
@@ -82,6 +82,11 @@ impl<'a> ServiceClient<'a> {
     /// Allowed outgoing connections, apart from DNS.
     pub(super) fn outbound_flows(&self, blueprint: &Blueprint, region: &Region) -> Vec<Flow> {
         let mut flows = Vec::from_iter(self.connections.iter().map(Connection::flow));
+        flows.extend(
+            self.connections
+                .iter()
+                .filter_map(|connection| connection.router.clone()),
+        );
         let sources = egress::CredentialSource::for_service(blueprint, self.service);
         flows.extend(sources.iter().map(|source| source.flow()));
         flows.extend(self.service.calls_api_server(region).then(egress::to_api_server));
@@ -124,7 +129,7 @@ impl<'a> ServiceClient<'a> {
 
 impl Connection {
     pub(crate) fn flow(&self) -> Flow {
-        let peers = [&self.peer].into_iter().chain(&self.namespaces).chain(&self.router);
+        let peers = [&self.peer].into_iter().chain(&self.namespaces);
         traffic::flow(peers.cloned(), &self.ports)
     }
 
@@ -603,7 +608,8 @@ fn connect_sentinels(blueprint: &Blueprint, region: &Region, store: &Redis, to: 
 
     if blueprint.has_redis_router(store) {
         to.set_address(names::redis_router(&store.name), store.spec.ports.redis);
-        to.router = Some(Peer::Store(Kind::RedisRouter, store.object()));
+        let router = Peer::Store(Kind::RedisRouter, store.object());
+        to.router = Some(traffic::flow([router], &[store.spec.ports.redis]));
         to.entry = Some((Kind::RedisRouter, region.name.clone()));
     }
 }

@@ -118,6 +118,10 @@ fn egress_rules(blueprint: &Blueprint, client: &ServiceClient<'_>) -> Vec<Networ
         } else {
             rule
         });
+        if let Some(flow) = &connection.router {
+            let why = format!("the router of {reference}");
+            rules.push(NetworkRule::new(why, egress_peers(blueprint, flow), flow.ports.clone()));
+        }
     }
     for source in CredentialSource::for_service(blueprint, client.service) {
         let why = match source {
