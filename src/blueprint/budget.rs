@@ -7,6 +7,9 @@ const MAX_CONNECTIONS: u64 = 100;
 /// Three for superusers, and five for Patroni, the exporter and a rewind.
 pub(crate) const RESERVED: u64 = 8;
 
+/// The connections of one pod, as the pools of many drivers open by default (F-PG-24).
+pub(crate) const USUAL_POOL_SIZE: u64 = 10;
+
 /// The connections of one service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Share {
@@ -18,6 +21,8 @@ pub(crate) struct Share {
     pub pods: u64,
     /// The connections of one pod, where they are known.
     pub each: Option<u64>,
+    /// Whether its pod ends, and so gives its connections back.
+    pub is_job: bool,
 }
 
 impl Share {
@@ -86,6 +91,16 @@ impl<'a> Budget<'a> {
         self.opened() + RESERVED
     }
 
+    /// The number of clients that one pool serves at a time, and the field of `pool` that sets it.
+    pub(crate) fn client_limit(&self) -> (&'static str, u64) {
+        let pool = &self.cluster.spec.pool;
+        if pool.mode() == raw::PoolMode::Session && pool.size() < pool.clients {
+            ("size", pool.size().into())
+        } else {
+            ("clients", pool.clients.into())
+        }
+    }
+
     /// The largest pool size that fits the budget, if any does.
     pub(crate) fn fits(&self) -> Option<u64> {
         let others = self.wanted() - self.pools * self.size;
@@ -135,6 +150,7 @@ fn connection_shares<'s>(
                 regions.iter().map(|region| u64::from(service.replicas(region).1)).sum()
             },
             each: need.spec.pool_size.map(u64::from),
+            is_job: service.spec.is_job(),
         };
         if cluster.has_pool() && need.spec.via != Some(raw::Via::Direct) {
             pooled.push(share)

@@ -48,7 +48,7 @@ pub(crate) fn text(budget: &Budget<'_>, document: &Document) -> String {
         &format!("of max_connections {}: {verdict}; {most}", budget.most),
     );
     if budget.pools > 0 {
-        let clients = u64::from(budget.cluster.spec.pool.clients);
+        let (limit, clients) = budget.client_limit();
         out.push_str("\nclients of the pools\n\n");
         push_shares(&mut out, &budget.pooled, document, &from);
         let all: u64 = budget.pooled.iter().filter_map(Share::all).sum();
@@ -59,12 +59,12 @@ pub(crate) fn text(budget: &Budget<'_>, document: &Document) -> String {
         } else if all <= clients * budget.pools {
             "they fit if all pools are up and share them evenly"
         } else {
-            "more than all pools accept: the rest are refused"
+            "more than all pools serve (PG200)"
         };
         let fits = format!(
             "of {clients} at each of {}: {verdict}; {}",
             format_pools(budget.pools),
-            from(&pool.key("clients"))
+            from(&pool.key(limit))
         );
         push_row(&mut out, "together", Some(all), &fits);
     }

@@ -335,9 +335,9 @@ fn example(rule: &Rule) -> (&'static str, &'static str) {
 }
 
 /// Rules whose example shows that something is not written: laid over the base of the fixtures, it is there.
-const LEFT_OUT: [&str; 20] = [
+const LEFT_OUT: [&str; 21] = [
     "AL008", "AL012", "AL015", "AL018", "AL120", "BK007", "BK013", "BK016", "DN013", "DN017", "K8014", "PG007",
-    "PG016", "RB001", "RB008", "RD010", "TG003", "TG004", "TG006", "TG011",
+    "PG016", "PG201", "RB001", "RB008", "RD010", "TG003", "TG004", "TG006", "TG011",
 ];
 
 /// Rules whose example is of a hand-written file, although they look at blueprints as well.

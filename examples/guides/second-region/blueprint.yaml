@@ -14,7 +14,7 @@ services:
     probes: {readiness: {http: /ready}, liveness: {http: /live}}
     metrics: {requests: http_requests_total, code: code}
     needs:
-      postgres.main: {via: pool, timeout: 5s}
+      postgres.main: {via: pool, timeout: 5s, poolSize: 5}
 
 postgres:
   main:

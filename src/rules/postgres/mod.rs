@@ -10,6 +10,7 @@ mod asynchronous_loss_exceeds_rpo;
 mod automatic_failover_splits_the_brain;
 mod cluster_without_a_standby;
 mod commits_wait_for_queries_on_standbys;
+mod connections_are_unknown;
 mod consensus_host_stands_twice;
 mod directories_that_others_can_write;
 mod durability_turned_off;
@@ -152,4 +153,5 @@ pub(crate) static RULES: &[&Rule] = &[
     &etcd_is_never_compacted::RULE,
     &misspelt_setting_is_ignored::RULE,
     &more_clients_than_the_pools_accept::RULE,
+    &connections_are_unknown::RULE,
 ];

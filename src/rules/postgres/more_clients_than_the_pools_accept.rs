@@ -3,7 +3,7 @@
 //! # What it finds
 //! The rule multiplies the `poolSize` of each service that uses the pool by its maximum replicas in all regions, and
 //! adds the jobs. It reports a sum above `pool.clients` times the number of pools. In `session` mode, each client occupies a
-//! server connection, so `pool.size` is the limit if it is lower. A service without `poolSize` is not counted.
+//! server connection, so `pool.size` is the limit if it is lower. PG201 reports a service without `poolSize`.
 //! `hagen explain postgres.NAME.pool` shows the sum.
 //!
 //! # Why it matters
@@ -28,7 +28,6 @@
 //! X-PG-6; PgBouncer, config (`max_client_conn`).
 
 use crate::blueprint::budget::{Budget, Share};
-use crate::blueprint::raw::{Pool, PoolMode};
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -59,7 +58,7 @@ fn find_overrun_pools(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 fn check_clients(budget: &Budget<'_>) -> Option<Diagnostic> {
     let cluster = budget.cluster;
     let pools = budget.pools;
-    let (field, each) = client_limit(&cluster.spec.pool);
+    let (field, each) = budget.client_limit();
     let wanted: u64 = budget.pooled.iter().filter_map(Share::all).sum();
     if pools == 0 || wanted <= pools * each {
         return None;
@@ -81,15 +80,6 @@ fn check_clients(budget: &Budget<'_>) -> Option<Diagnostic> {
             wanted.div_ceil(pools)
         ));
     Some(finding)
-}
-
-/// The number of clients that one pool serves at a time, and the field that sets it.
-fn client_limit(pool: &Pool) -> (&'static str, u64) {
-    if pool.mode() == PoolMode::Session && pool.size() < pool.clients {
-        ("size", pool.size().into())
-    } else {
-        ("clients", pool.clients.into())
-    }
 }
 
 fn describe_share(share: &Share) -> Option<String> {
