@@ -1,11 +1,13 @@
-//! Decides which services keep their traffic in the client's zone (X-K8-17).
+//! Decides which services and connection pools keep their traffic in the client's zone (X-K8-17).
 //!
 //! With same-zone routing, the pods of a zone carry whatever the clients in that zone send. An autoscaler sees only the
 //! average of all pods, so it does not relieve an overloaded zone.
 
+use std::ops::RangeInclusive;
+
 use super::{calls, edge};
 use crate::blueprint::raw::block::KeptPart;
-use crate::blueprint::{Blueprint, ItemRef, Region, Service, names, raw, strategy};
+use crate::blueprint::{Blueprint, ItemRef, Postgres, Region, Service, names, raw, strategy};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
 
@@ -39,6 +41,52 @@ pub(crate) fn prefers_same_zone(blueprint: &Blueprint, region: &Region, service:
         return false;
     }
     busiest_pod(blueprint, region, service).is_some_and(|(_, load)| load <= ACCEPTED_LOAD)
+}
+
+/// Whether clients prefer the pool of PostgreSQL in their own zone.
+///
+/// A pool that loses its power closes no connection, so a client without a timeout hangs on it. With this routing, a
+/// lost zone takes only the pool of its own clients. But a full pool makes its clients wait, even if another is idle.
+pub(crate) fn pool_prefers_same_zone(blueprint: &Blueprint, region: &Region, cluster: &Postgres) -> bool {
+    let zones = zone_count(blueprint, region);
+    if zones == 1 {
+        return false;
+    }
+    let pools = PlacedPods {
+        count: cluster.spec.pool.replicas.into(),
+        is_spread: true,
+    };
+
+    // Both sums count the connections of all pools. `peak` counts every pool as if it were the busiest.
+    let mut even = 0;
+    let mut peak = 0;
+    let mut has_unknown_client = false;
+    for (client, need) in calls::find_callers(blueprint, &ItemRef::Postgres(&cluster.name).to_string()) {
+        if !calls::through_pool(blueprint, &need) {
+            continue;
+        }
+        let pods = PlacedPods {
+            count: *pod_range(blueprint, region, client).end(),
+            is_spread: is_spread(client, region),
+        };
+        let load = peak_load(pods, pools, zones);
+        match need.spec.pool_size {
+            Some(each) => {
+                let connections = pods.count * u64::from(each);
+                even += connections;
+                peak += (connections * load).div_ceil(100);
+            }
+            // A job gives its connections back, so it fills no pool for long.
+            None if client.spec.is_job() => {}
+            None if load > ACCEPTED_LOAD => return false,
+            None => has_unknown_client = true,
+        }
+    }
+
+    // For example, 4 pods with 5 connections each put 2 × 5 on one of 3 pools. That is 150% of the average, but it
+    // fits a pool of 25.
+    let fits = !has_unknown_client && peak <= pools.count * u64::from(cluster.spec.pool.size());
+    fits || peak * 100 <= even * ACCEPTED_LOAD
 }
 
 fn zone_count(blueprint: &Blueprint, region: &Region) -> u64 {
@@ -106,13 +154,12 @@ fn peak_load(senders: PlacedPods, receivers: PlacedPods, zones: u64) -> u64 {
     shares.saturating_mul(100).div_ceil(senders.count * local_receivers)
 }
 
-/// The numbers of pods that can be most uneven. The remainders repeat with each round over the zones, and weigh less
-/// each time, so the first round has the worst case.
+/// The fewest and the most pods of a workload.
 ///
 /// A standby region counts at full size, which it has when it takes the load. A failover then changes no Service.
-fn pod_counts(blueprint: &Blueprint, region: &Region, service: &Service) -> Vec<u64> {
+fn pod_range(blueprint: &Blueprint, region: &Region, service: &Service) -> RangeInclusive<u64> {
     if service.spec.is_job() {
-        return vec![1];
+        return 1..=1;
     }
     let is_active = strategy::for_service(&blueprint.spec, &service.spec) == raw::Strategy::ActiveActive;
     let least = if is_active {
@@ -122,9 +169,15 @@ fn pod_counts(blueprint: &Blueprint, region: &Region, service: &Service) -> Vec<
     };
     let least = u64::from(least.max(1));
     if service.spec.autoscale.is_none() {
-        return vec![least];
+        return least..=least;
     }
-    let most = u64::from(service.max()).max(least);
+    least..=u64::from(service.max()).max(least)
+}
+
+/// The numbers of pods that can be most uneven. The remainders repeat with each round over the zones, and weigh less
+/// each time, so the first round has the worst case.
+fn pod_counts(blueprint: &Blueprint, region: &Region, service: &Service) -> Vec<u64> {
+    let (least, most) = pod_range(blueprint, region, service).into_inner();
     if !is_spread(service, region) {
         return vec![most];
     }

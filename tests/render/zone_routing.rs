@@ -78,3 +78,63 @@ fn the_mesh_follows_the_same_choice() {
         );
     }
 }
+
+const WITH_DATABASE: &str = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: kiosk}
+regions: {home: {role: primary, zones: [a, b, c]}}
+services:
+  client: {image: 'example.com/client:1', port: 8080, replicas: {min: 3}, needs: {postgres.main: {}}}
+postgres:
+  main:
+    image: example.com/postgres:16
+    pool: {mode: session, image: 'example.com/pgbouncer:1.24'}
+    storage: {size: 20Gi}
+";
+
+#[test]
+fn clients_use_the_pool_of_their_zone_unless_that_would_overload_it() {
+    for (client, expected) in [
+        ("replicas: {min: 3}", true),
+        ("replicas: {max: 12}, autoscale: {cpu: 60%}", true),
+        // This pod may need the connections of all three pools.
+        ("replicas: {min: 1}", false),
+        ("replicas: {min: 1}, needs: {postgres.main: {poolSize: 25}}", true),
+        ("replicas: {min: 1}, needs: {postgres.main: {poolSize: 26}}", false),
+        // Two of four pods share a pool of 25.
+        ("replicas: {min: 4}, needs: {postgres.main: {poolSize: 12}}", true),
+        ("replicas: {min: 4}, needs: {postgres.main: {poolSize: 13}}", false),
+        ("spread: {zone: none}, needs: {postgres.main: {poolSize: 10}}", false),
+    ] {
+        for manager in ["patroni", "cloudnative-pg"] {
+            let overlay = format!("services: {{client: {{{client}}}}}\npostgres: {{main: {{manager: {manager}}}}}");
+            let shell = Shell::with_overlay(WITH_DATABASE, &overlay);
+            shell.run("render b.yaml o.yaml -o out").exits(0);
+            let service = if manager == "patroni" {
+                shell.object("out/home", "Service", "postgres-main-pool")
+            } else {
+                shell.object("out/home", "Pooler", "postgres-main-pool")["spec"]["serviceTemplate"].clone()
+            };
+            assert_eq!(
+                service["spec"]["trafficDistribution"].is_string(),
+                expected,
+                "{overlay}"
+            );
+        }
+    }
+}
+
+#[test]
+fn direct_clients_use_the_router_of_their_zone_but_never_a_member_by_its_zone() {
+    for (consensus, expected) in [("etcd", true), ("kubernetes", false)] {
+        let overlay = format!("postgres: {{main: {{consensus: {{kind: {consensus}}}}}}}");
+        let shell = Shell::with_overlay(WITH_DATABASE, &overlay);
+        shell.run("render b.yaml o.yaml -o out").exits(0);
+        let service = shell.object("out/home", "Service", "postgres-main");
+        assert_eq!(
+            service["spec"]["trafficDistribution"].is_string(),
+            expected,
+            "{consensus}"
+        );
+    }
+}

@@ -74,12 +74,16 @@ pub(super) fn rate_service_field(field: &ChangedField<'_>) -> Option<RiskRating>
             "connections immediately go to other endpoints, or fail",
         ),
         ["loadBalancerSourceRanges"] if field.only_adds_items() => admits_more(),
-        ["trafficDistribution" | "sessionAffinity" | "sessionAffinityConfig", ..] => RiskRating::new(
-            Risk::Reload,
-            "new connections are spread differently over the same pods",
-        ),
+        ["trafficDistribution" | "sessionAffinity" | "sessionAffinityConfig", ..] => spreads_differently(),
         _ => return None,
     })
+}
+
+pub(super) fn spreads_differently() -> RiskRating {
+    RiskRating::new(
+        Risk::Reload,
+        "new connections are spread differently over the same pods",
+    )
 }
 
 fn admits_more() -> RiskRating {

@@ -51,6 +51,7 @@ struct CnpgPooler {
     clients: String,
     prepared: Option<String>,
     encrypted: bool,
+    traffic_distribution: Option<&'static str>,
     tolerations: Value,
     spread: Vec<Value>,
 }
@@ -142,6 +143,7 @@ fn build_pooler(site: &CnpgSite<'_>) -> CnpgPooler {
         clients: spec.pool.clients.to_string(),
         prepared: prepared_statements(site.cluster).map(|count| count.to_string()),
         encrypted: spec.tls().is_some(),
+        traffic_distribution: common::pool_distribution(site.blueprint, site.region, site.cluster),
         tolerations: common::node_loss_tolerations(Duration::from_secs(30)),
         spread: common::proxy_spread(site.blueprint, site.region, &selector),
         selector,

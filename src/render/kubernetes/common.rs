@@ -9,8 +9,9 @@ use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Blueprint, Region, names, raw};
+use crate::blueprint::{Blueprint, Postgres, Region, names, raw};
 use crate::kubernetes::node_selection::NODE_LOSS_TAINTS;
+use crate::plan::zone_routing;
 
 /// The label that says which region an object is for.
 pub(crate) const REGION: &str = "hagen.dev/region";
@@ -252,6 +253,12 @@ pub(crate) fn traffic_distribution(minor: u32) -> Option<&'static str> {
         31..35 => Some("PreferClose"),
         _ => Some("PreferSameZone"),
     }
+}
+
+/// The `trafficDistribution` of the Service of a PostgreSQL pool.
+pub(crate) fn pool_distribution(blueprint: &Blueprint, region: &Region, cluster: &Postgres) -> Option<&'static str> {
+    traffic_distribution(blueprint.spec.platform.kubernetes.minor())
+        .filter(|_| zone_routing::pool_prefers_same_zone(blueprint, region, cluster))
 }
 
 /// A network peer: the pods of this namespace with these labels.

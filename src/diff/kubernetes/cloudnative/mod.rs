@@ -10,7 +10,7 @@ use std::cmp::Ordering;
 use serde_json::Value;
 
 use super::subject::{ChangedField, is_from_hagen};
-use super::{backups, containers, protection, workloads};
+use super::{addresses, backups, containers, protection, workloads};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating, content};
 use crate::knowledge::image::ImageName;
 use crate::knowledge::image_versions::postgres_major;
@@ -447,6 +447,7 @@ fn rate_pooler_field(field: &ChangedField<'_>) -> Option<RiskRating> {
             Risk::Outage,
             "the pool sends its clients to other servers",
         )),
+        ["serviceTemplate", "spec", "trafficDistribution"] => Some(addresses::spreads_differently()),
         ["pgbouncer", "poolMode"] => rate_pool_setting(field, "pool_mode"),
         ["pgbouncer", "parameters", name] => rate_pool_setting(field, name),
         _ => None,

@@ -14,7 +14,7 @@ use super::{backup, patroni};
 use crate::blueprint::raw::CrossRegionMode;
 use crate::blueprint::{PostgresRole, names, raw};
 use crate::render::Jobs;
-use crate::render::kubernetes::common::ObjectLabels;
+use crate::render::kubernetes::common::{self, ObjectLabels};
 use crate::render::kubernetes::stores;
 use crate::render::patroni::dcs;
 use crate::render::patroni::login::LoginScript;
@@ -105,6 +105,7 @@ struct PatroniClientService {
     annotations: BTreeMap<String, String>,
     selector: ObjectLabels,
     target: &'static str,
+    traffic_distribution: Option<&'static str>,
 }
 
 #[derive(Serialize)]
@@ -328,6 +329,9 @@ fn client_services(site: &PatroniPodSite<'_>) -> Vec<PatroniClientService> {
     } else {
         ("postgres", "postgres")
     };
+    // Unlike a pool, one router alone can carry all connections that the server accepts.
+    let traffic_distribution = common::traffic_distribution(site.blueprint.spec.platform.kubernetes.minor())
+        .filter(|_| site.cluster.has_router() && site.blueprint.has_zone_labels(site.region));
     let mut services = vec![
         PatroniClientService {
             why: match site.role {
@@ -341,6 +345,7 @@ fn client_services(site: &PatroniPodSite<'_>) -> Vec<PatroniClientService> {
             annotations: BTreeMap::new(),
             selector: select("primary"),
             target: primary,
+            traffic_distribution,
         },
         PatroniClientService {
             why: "The replicas, for reads that may lag.".to_owned(),
@@ -349,6 +354,7 @@ fn client_services(site: &PatroniPodSite<'_>) -> Vec<PatroniClientService> {
             annotations: BTreeMap::new(),
             selector: select("replica"),
             target: replicas,
+            traffic_distribution,
         },
     ];
     if let Some(endpoint) = site.cluster.endpoint(&site.region.name) {
@@ -362,6 +368,7 @@ fn client_services(site: &PatroniPodSite<'_>) -> Vec<PatroniClientService> {
             annotations: stores::balancer_annotations(site.region, &endpoint),
             selector: select("primary"),
             target: primary,
+            traffic_distribution: None,
         });
     }
     services

@@ -7,6 +7,7 @@ import os
 import re
 import secrets
 import shutil
+import socket
 import threading
 import time
 from collections.abc import Callable
@@ -167,9 +168,23 @@ class Client:
         return max(later - earlier for earlier, later in itertools.pairwise(times))
 
 
+def expect_same_zone_pools(system: System) -> None:
+    """A client without a timeout would hang on the pool of a lost zone. Each node of the lab is a zone."""
+    pods = [pod for pod in system.objects("pods") if pod["status"]["phase"] == "Running"]
+    clients = {pod["status"]["podIP"]: pod for pod in pods if not pod["metadata"]["name"].startswith("postgres-")}
+    pairs = []
+    for pool in (pod for pod in pods if pod["metadata"]["name"].startswith("postgres-main-pool-")):
+        table = system.kubectl("exec", pool["metadata"]["name"], "--container=pgbouncer", "--", "cat", "/proc/net/tcp")
+        # The kernel prints the address of each peer in hexadecimal, with its lowest byte first.
+        peers = [socket.inet_ntoa(bytes.fromhex(line.split()[2][:8])[::-1]) for line in table.splitlines()[1:]]
+        pairs += [(clients[peer]["spec"]["nodeName"], pool["spec"]["nodeName"]) for peer in peers if peer in clients]
+    expect(pairs and all(own == other for own, other in pairs), f"all {len(pairs)} connections to a pool stay in their zone", pairs)
+
+
 def lose_zone(system: System, node: str, client: Client, meanwhile: Callable[[], None]) -> None:
     """Cuts the power of the primary's zone. The application must work again, and pass `meanwhile`, before the zone returns."""
     client.wait_until_steady()
+    expect_same_zone_pools(system)
     stall, since = Stall(), time.monotonic()
     nodes_api.cut_power(node)
     wait(f"Kubernetes notices the loss of {node}", PATIENCE, lambda: not is_ready(nodes_api.call("GET", f"/api/v1/nodes/{node}")))

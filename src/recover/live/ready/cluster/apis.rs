@@ -94,7 +94,12 @@ pub(super) fn check_server_version(check: &ClusterCheck<'_>) -> ReadyResult {
 fn unsupported_field(object: &Value, minor: u32) -> Option<&'static str> {
     let containers = object.at(&pod_field(object.text("kind"), "containers")).items();
     let sleeps = containers.iter().any(|it| it.at("lifecycle.preStop.sleep").is_set());
-    match object.text("spec.trafficDistribution") {
+    let service = if object["kind"] == "Pooler" {
+        object.at("spec.serviceTemplate")
+    } else {
+        object
+    };
+    match service.text("spec.trafficDistribution") {
         "PreferSameZone" if minor < 34 => Some("trafficDistribution: PreferSameZone"),
         "PreferClose" if minor < 31 => Some("trafficDistribution"),
         _ => (sleeps && minor < 30).then_some("preStop.sleep"),
