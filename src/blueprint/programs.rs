@@ -157,6 +157,7 @@ pub(crate) fn postgres_programs(cluster: &Postgres, region: &Region) -> Vec<Inst
         let ports = vec![
             (member.ports.client, "clients of etcd", at.key("client")),
             (member.ports.peer, "peers of etcd", at.key("peer")),
+            (member.ports.metrics(), "metrics of etcd", at.key("metrics")),
         ];
         all.push(install_on(&member.name, &member.address, Program::Etcd, ports));
     }

@@ -431,6 +431,20 @@ pub struct EtcdPorts {
     #[serde(default = "port::<2380>")]
     #[schemars(range(min = 1))]
     pub peer: u16,
+    /// The port for Prometheus, on hosts. Default: `client` plus 7000, which is 9379.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1), extend("examples" = [9379]))]
+    pub(crate) metrics: Option<u16>,
+}
+
+impl EtcdPorts {
+    /// It follows the client port, so that members which share a machine get different ports. etcd's usual 2381 would
+    /// be the client port of many a second member.
+    pub(crate) fn metrics(self) -> u16 {
+        const OFFSET: u16 = 7000;
+        let derived = || self.client.checked_add(OFFSET).unwrap_or_else(|| self.client - OFFSET);
+        self.metrics.unwrap_or_else(derived)
+    }
 }
 
 impl Default for EtcdPorts {
@@ -438,6 +452,7 @@ impl Default for EtcdPorts {
         Self {
             client: 2379,
             peer: 2380,
+            metrics: None,
         }
     }
 }

@@ -71,6 +71,12 @@ impl Resolver<'_> {
             } else if cluster.platform == raw::StorePlatform::Hosts {
                 self.check_host_storage(&at, cluster.storage.is_some());
                 self.check_host_storage(&at.key("consensus"), cluster.consensus.storage.is_some());
+            } else if cluster.uses_patroni() && cluster.consensus.ports.metrics.is_some() {
+                self.warn_unrendered(
+                    at.key("consensus").key("ports").key("metrics"),
+                    "`ports.metrics` is not used on Kubernetes",
+                    "each pod has an address of its own, so etcd serves its metrics at the usual port",
+                );
             }
         }
         for (name, cluster) in &spec.redis {

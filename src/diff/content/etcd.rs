@@ -24,6 +24,7 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             moved_address()
         }
         ["client-transport-security" | "peer-transport-security", ..] => changed_login(),
+        ["listen-metrics-urls"] => restart.by("open the port to Prometheus, and restart etcd on one host at a time"),
         ["quota-backend-bytes"] if !edit.falls(2 << 30)? => restart,
         [name] if is_listed(TUNING, name) => restart,
         _ => return None,

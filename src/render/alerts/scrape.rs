@@ -174,11 +174,11 @@ fn postgres_jobs(context: &AlertContext<'_>, cluster: &Postgres) -> Vec<StaticSc
             ));
         }
     }
-    let mut etcd = StaticScrapeJob::new(JOB_ETCD, "etcd's own metrics, at its client port.");
+    let mut etcd = StaticScrapeJob::new(JOB_ETCD, "etcd's own metrics.");
     for member in cluster.etcd(region) {
         let target_labels = host_labels(context, name, &member.name, member.zone.as_deref());
         etcd.targets
-            .push((host_port(&member.address, member.ports.client), target_labels));
+            .push((host_port(&member.address, member.ports.metrics()), target_labels));
     }
     let mut pgbouncer = StaticScrapeJob::new(JOB_PGBOUNCER, "pgbouncer_exporter, beside every pool.");
     let mut haproxy = StaticScrapeJob::new(JOB_HAPROXY, "HAProxy's own metrics.");
@@ -195,12 +195,10 @@ fn postgres_jobs(context: &AlertContext<'_>, cluster: &Postgres) -> Vec<StaticSc
             ));
         }
     }
-    // Only Patroni and etcd serve their metrics at a port that `tls` is for.
-    for job in [&mut patroni, &mut etcd] {
-        job.tls = cluster.spec.tls().cloned();
-        let secret = cluster.spec.tls().and_then(|tls| tls.secret.as_ref());
-        job.secret = secret.map_or_else(|| names::postgres_tls(&cluster.name), ToString::to_string);
-    }
+    // Only Patroni serves its metrics at a port that `tls` is for.
+    patroni.tls = cluster.spec.tls().cloned();
+    let secret = cluster.spec.tls().and_then(|tls| tls.secret.as_ref());
+    patroni.secret = secret.map_or_else(|| names::postgres_tls(&cluster.name), ToString::to_string);
     vec![patroni, exporter, pgbackrest, etcd, pgbouncer, haproxy]
 }
 

@@ -1,7 +1,8 @@
 //! Patroni's REST API has no TLS or no authentication.
 //!
 //! # What it finds
-//! A cluster on hosts without `tls`, with members at other addresses than loopback.
+//! A cluster on hosts with `tls: {enabled: false}`, which `hagen upgrade` writes for an older system. The rule skips
+//! members that all have loopback addresses.
 //!
 //! The rule reports nothing on Kubernetes, where NetworkPolicies let only the cluster's own pods in.
 //!
@@ -11,13 +12,15 @@
 //!
 //! # Why it matters
 //! The REST API fails over, restarts and reinitialises members; hagen always gives it a password. Without TLS anyone who can
-//! capture traffic between the hosts can read the password and every row that clients and standbys exchange.
+//! capture traffic between the hosts can read the password and every row that clients and standbys exchange. The
+//! rendered etcd then asks for no login either, so whoever reaches it can change the settings of PostgreSQL.
 //!
 //! # Example
 //! ```yaml
 //! postgres:
 //!   main:
 //!     platform: hosts
+//!     tls: {enabled: false}
 //!     hosts: {pg-1: {address: 10.0.1.11, zone: a}, pg-2: {address: 10.0.2.11, zone: b}}
 //! ```
 //!
@@ -59,9 +62,9 @@ fn find_unprotected_rest_apis(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         let at = path!["postgres", cluster.name];
         findings.push(
             RULE.finding(
-                Place::Value(at.key("platform")),
+                Place::Value(at.key("tls").key("enabled")),
                 format!(
-                    "anyone who captures traffic between the hosts of `{}` can trigger a failover",
+                    "anyone who reaches the hosts of `{}` can reconfigure PostgreSQL",
                     cluster.name
                 ),
             )
@@ -70,12 +73,12 @@ fn find_unprotected_rest_apis(blueprint: &Blueprint, findings: &mut Vec<Diagnost
                 format!("{} is reached over the network", host.address),
             )
             .because(
-                "TLS is off: Patroni's password, and all data between clients, members and regions, cross the \
-                 network in clear text",
+                "without TLS, etcd asks for no login. Patroni's password and all rows also cross the network in clear \
+                 text",
             )
             .fix(
-                "set `tls: {enabled: true, certificates: /etc/hagen/tls}`, the directory with tls.crt, tls.key and \
-                 ca.crt",
+                "set `tls: {enabled: true, certificates: /etc/hagen/tls}`; for a running cluster, follow \"Turn TLS \
+                 on\" in docs/upgrade.md",
             ),
         );
     }

@@ -6,7 +6,7 @@ use super::output::HostOutput;
 use super::site::{PatroniHost, PatroniHostSite};
 use super::units::{ETCD_ACCOUNT, HAPROXY_ACCOUNT};
 use super::{addresses, backup, keepalived, procedures, router, small_site};
-use crate::blueprint::raw::{BackupSource, CrossRegionMode, Replication, SecretRef, Watchdog};
+use crate::blueprint::raw::{BackupSource, CrossRegionMode, EtcdPorts, Replication, SecretRef, Watchdog};
 use crate::blueprint::{PostgresRole, names};
 use crate::plan::Unit;
 use crate::render::ArtifactKind;
@@ -608,7 +608,7 @@ fn firewall_rules(site: &PatroniHostSite<'_>) -> Vec<FirewallRule> {
     let mut services = vec![spec.router.port, spec.router.replica_port];
     services.extend(router::sync_check(site).map(|_| spec.router.sync_port));
     let mut watched: Vec<u16> = members.flat_map(|ports| [ports.rest, ports.exporter]).collect();
-    watched.extend(etcd.map(|ports| ports.client));
+    watched.extend(etcd.map(EtcdPorts::metrics));
     watched.push(spec.router.metrics_port);
     watched.extend(spec.backup.as_ref().map(|_| names::PORT_PGBACKREST_EXPORTER));
     if site.cluster.has_pool() {
