@@ -4,7 +4,8 @@ pub(crate) use crate::knowledge::shell::shell_word;
 
 /// `host:port`, with brackets around an IPv6 address.
 pub(crate) fn host_port(host: &str, port: u16) -> String {
-    if host.contains(':') {
+    // The host of a URL has its brackets already.
+    if host.contains(':') && !host.starts_with('[') {
         format!("[{host}]:{port}")
     } else {
         format!("{host}:{port}")
@@ -32,5 +33,6 @@ mod tests {
     fn ipv6_address_is_bracketed() {
         assert_eq!(host_port("10.0.0.1", 5432), "10.0.0.1:5432");
         assert_eq!(host_port("fd00::1", 5432), "[fd00::1]:5432");
+        assert_eq!(host_port("[fd00::1]", 5432), "[fd00::1]:5432");
     }
 }

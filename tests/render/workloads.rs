@@ -346,3 +346,36 @@ fn the_readme_waits_for_each_rendered_workload_by_its_kind() {
         "{readme}"
     );
 }
+
+#[test]
+fn a_composed_url_of_postgresql_has_the_port_of_every_router() {
+    let shell = Shell::with_blueprint(
+        "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: sso}
+regions: {home: {role: primary, zones: [a, b, c]}}
+services:
+  web:
+    image: example.com/web:1
+    needs: {postgres.main: {}}
+    env:
+      JDBC: {from: postgres.main, text: 'jdbc:postgresql://{host}:{port}/{database}'}
+      URL: {from: postgres.main, text: '{url}'}
+postgres:
+  main:
+    platform: hosts
+    pool: {kind: none}
+    tls: {certificates: /etc/hagen/tls}
+    hosts: {a: {address: 10.0.0.1, zone: a}, b: {address: 10.0.0.2, zone: b}, c: {address: 10.0.0.3, zone: c}}
+",
+    )
+    .render();
+    let routers = "10.0.0.1:5000,10.0.0.2:5000,10.0.0.3:5000";
+    shell.assert_contains(
+        "out/home/kubernetes/web.yaml",
+        &[
+            &format!("jdbc:postgresql://{routers}/sso"),
+            &format!("postgresql://sso:$(MAIN_PASSWORD)@{routers}/sso?sslmode=require"),
+        ],
+    );
+}

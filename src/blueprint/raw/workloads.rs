@@ -61,7 +61,7 @@ pub struct Composed {
     pub from: Reference,
     /// The value, with placeholders such as `{host}`, `{port}`, `{user}`, `{password}`, `{database}` and `{url}`.
     /// Use `{{` and `}}` for literal braces.
-    #[schemars(extend("examples" = ["{host}:{port}"]))]
+    #[schemars(extend("examples" = ["{url}"]))]
     pub text: String,
 }
 

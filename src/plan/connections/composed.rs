@@ -6,6 +6,7 @@ use crate::blueprint::redis_router::address_advice;
 use crate::blueprint::{Blueprint, Need, NeedTarget, names, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::path;
+use crate::plan::address::host_port;
 use crate::plan::calls;
 
 /// The mount point of store certificates, with one directory per store.
@@ -53,7 +54,27 @@ impl Connection {
             .chain(secrets)
     }
 
-    /// The text that `{url}` stands for in a connection to Redis.
+    /// The text that `{url}` stands for in a connection to a datastore. Other dependencies have a setting of that name.
+    fn url_text(&self) -> Option<String> {
+        match self.need.target {
+            NeedTarget::Postgres => Some(self.postgres_url_text()),
+            NeedTarget::Redis => Some(self.redis_url_text()),
+            NeedTarget::Service | NeedTarget::External | NeedTarget::Storage | NeedTarget::Broker => None,
+        }
+    }
+
+    /// The same URL as `needs.*.env` gives.
+    fn postgres_url_text(&self) -> String {
+        let mut text = "postgresql://{user}:{password}@{host}:{port}/{database}".to_owned();
+        if self.settings.contains_key("SSLMODE") {
+            text.push_str("?sslmode={sslmode}");
+        }
+        if self.authority.is_some() {
+            text.push_str("&sslrootcert={caFile}");
+        }
+        text
+    }
+
     fn redis_url_text(&self) -> String {
         let scheme = if self.settings.contains_key("TLS") {
             "rediss"
@@ -67,9 +88,14 @@ impl Connection {
         } else {
             ":{password}@"
         };
-        let is_ipv6 = self.settings.get("HOST").is_some_and(|host| host.contains(':'));
-        let host = if is_ipv6 { "[{host}]" } else { "{host}" };
-        format!("{scheme}://{login}{host}:{{port}}")
+        format!("{scheme}://{login}{{host}}:{{port}}")
+    }
+
+    /// The value of `{host}:{port}`. Each of several hosts needs the port, or a driver takes its default for that host.
+    fn hosts_with_port(&self) -> Option<String> {
+        let port = self.settings.get("PORT")?.parse().ok()?;
+        let hosts = self.settings.get("HOST")?.split(',');
+        Some(Vec::from_iter(hosts.map(|host| host_port(host, port))).join(","))
     }
 
     /// On failure, returns the placeholder that has no value.
@@ -87,8 +113,18 @@ impl Connection {
                 continue;
             }
             let (name, behind) = after.split_once('}').ok_or("")?;
-            if name == "url" && self.need.target == NeedTarget::Redis {
-                all.extend(self.expand_placeholders(&self.redis_url_text()).ok().ok_or(name)?);
+            if name == "url"
+                && let Some(url) = self.url_text()
+            {
+                all.extend(self.expand_placeholders(&url).ok().ok_or(name)?);
+                rest = behind;
+                continue;
+            }
+            if name == "host"
+                && let Some(behind) = behind.strip_prefix(":{port}")
+                && let Some(address) = self.hosts_with_port()
+            {
+                all.push(EnvFragment::Text(address));
                 rest = behind;
                 continue;
             }
@@ -207,10 +243,11 @@ fn check_text(blueprint: &Blueprint, need: &Need, text: &str, at: Place) -> Opti
 
 fn unfilled_placeholder(connection: &Connection, wanted: &str, at: Place) -> Diagnostic {
     let known: Vec<String> = connection.placeholder_values().map(|(name, _)| name).collect();
+    let is_address = |key: &str| wanted == "url" && key == "HOST";
     let unknown = connection
         .unknown
         .iter()
-        .find(|(key, _)| placeholder_name(key) == wanted);
+        .find(|(key, _)| placeholder_name(key) == wanted || is_address(key));
     let fix = match nearest(wanted, known.iter().map(String::as_str)) {
         _ if unknown.is_some() => "give the dependency its address in the blueprint".to_owned(),
         Some(near) => format!("did you mean `{{{near}}}`?"),
