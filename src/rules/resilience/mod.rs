@@ -16,6 +16,7 @@ mod no_variable_reaches_the_datastore;
 mod retries_multiply;
 mod route_leads_nowhere;
 mod serving_region_lacks_a_service;
+mod single_pod_runs_in_every_region;
 mod switch_lives_in_what_fails;
 mod variable_names_a_blocked_address;
 mod variable_names_a_replaced_service;
@@ -46,6 +47,7 @@ pub(crate) static RULES: &[&Rule] = &[
     &no_variable_reaches_the_datastore::RULE,
     &variable_names_a_replaced_service::RULE,
     &variable_names_a_blocked_address::RULE,
+    &single_pod_runs_in_every_region::RULE,
     &fault_injected_for_everybody::RULE,
 ];
 
