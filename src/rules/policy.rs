@@ -45,10 +45,10 @@ impl From<PolicyLevel> for Option<Level> {
     }
 }
 
-/// Validation warnings about output that can expose or overwrite data as soon as it is applied. A pipeline may never
-/// run `check`, so they are errors of `validate` and `render` too. Loading leaves them warnings, because they must not
-/// stop a recovery or an assessment.
-const RENDER_ERRORS: [&str; 4] = ["BP285", "BP288", "BP289", "BP710"];
+/// Validation warnings about output that lacks its database, or can expose or overwrite data as soon as it is applied.
+/// A pipeline may never run `check`, so they are errors of `validate` and `render` too. Loading leaves them warnings,
+/// because they must not stop a recovery or an assessment.
+const RENDER_ERRORS: [&str; 5] = ["BP285", "BP288", "BP289", "BP710", "BP761"];
 
 /// Validation warnings and gaps in coverage that only `check` raises to errors.
 const CHECK_ERRORS: [&str; 6] = ["BP479", "BP590", "BP591", "BP592", "BP593", "BP594"];

@@ -11,7 +11,7 @@ services:
     env: {KNOWN_HOST: known.example.com, BUS_HOST: bus.example.com}
 postgres:
   main:
-    manager: cloudnative-pg  # expect: BP286
+    manager: cloudnative-pg  # expect: BP761
     replication: synchronous-strict  # expect: BP165
     members: 5  # expect: BP165
     backup: {full: "0 0 * * *", to: [backup.store]}  # expect: BP165

@@ -48,10 +48,17 @@ fn a_new_blueprint_gets_one_short_file_with_the_projects_images() {
 }
 
 #[test]
-fn without_storage_the_cluster_exists_already() {
-    let shell = Shell::with_blueprint(&MINIMAL.replace("    storage: {size: 20Gi}\n", "")).render();
+fn without_storage_the_cluster_must_exist_at_an_address() {
+    let storage = "    storage: {size: 20Gi}\n";
+    let shell = Shell::with_blueprint(&MINIMAL.replace(storage, "    endpoint: pg.example.com\n")).render();
     assert!(!shell.exists("out/home/kubernetes/postgres-main.yaml"));
-    shell.run("validate b.yaml").prints("BP286");
+
+    let shell = Shell::with_blueprint(&MINIMAL.replace(storage, ""));
+    shell.run("render b.yaml -o out").exits(1).prints("error[BP761]");
+    assert!(!shell.exists("out"));
+    // An earlier release rendered this blueprint, so it must render again after the upgrade.
+    shell.run("upgrade b.yaml").exits(0);
+    shell.run("render b.yaml -o out").exits(0).prints("warning[BP761]");
 }
 
 #[test]
@@ -168,7 +175,7 @@ fn outage(assessment: &Value, id: &str) -> (f64, f64) {
 fn the_measured_failovers_lie_inside_the_stated_times() {
     let shell = Shell::with_blueprint(REGIONS);
     let assessment: Value = serde_json::from_str(&shell.run("assess b.yaml --format json").out).unwrap();
-    for (id, shortest, longest) in [("postgres-process", 22.0, 25.0), ("zone-loss", 79.0, 193.0)] {
+    for (id, shortest, longest) in [("postgres-process", 22.0, 25.0), ("zone-loss", 79.0, 424.0)] {
         let (best, worst) = outage(&assessment, id);
         assert!(
             best <= shortest && longest <= worst && worst < 2.0 * longest,
@@ -221,4 +228,20 @@ fn diff_ignores_what_the_operator_writes_and_rates_what_people_change() {
         it["spec"]["replica"]["primary"] = json!("eu-west-1")
     })
     .prints("data-loss");
+}
+
+/// With the operator's own manifest, an application on real nodes was down for 424 s after the loss of a zone.
+#[test]
+fn a_failover_waits_for_the_operator_unless_the_blueprint_states_a_shorter_toleration() {
+    let objective = "objectives: {scenarios: {zone-loss: {rto: 7m}}}";
+    Shell::with_overlay(MINIMAL, objective)
+        .run("assess b.yaml o.yaml")
+        .exits(1)
+        .prints("platform.cloudnativePg.toleration");
+    Shell::with_overlay(
+        MINIMAL,
+        &format!("{objective}\nplatform: {{cloudnativePg: {{toleration: 10s}}}}"),
+    )
+    .run("assess b.yaml o.yaml")
+    .exits(0);
 }

@@ -37,12 +37,12 @@ const STANDS_FOR: [(&str, &str); 16] = [
 
 /// Problems that a correct fix may uncover: the id and the end of the title.
 const LEADS_ON: [(&str, &str); 6] = [
-    ("BP286", "`postgres.main` is not rendered"), // A rendered cluster has required fields.
-    ("BP017", "`postgres.main.platform`"),        // Each platform has its own required fields.
-    ("BP470", "a Google Cloud project"),          // The load balancer then needs a service.
-    ("BP017", "`services.api.exposure`"),         // A public service needs a route.
-    ("BP017", "`dns.records.api.routing`"),       // By location, one region has to answer the rest.
-    ("BP118", "there is no replica to promote"),  // More replicas need more hosts.
+    ("BP761", "nor an `endpoint`"),              // A rendered cluster has required fields.
+    ("BP017", "`postgres.main.platform`"),       // Each platform has its own required fields.
+    ("BP470", "a Google Cloud project"),         // The load balancer then needs a service.
+    ("BP017", "`services.api.exposure`"),        // A public service needs a route.
+    ("BP017", "`dns.records.api.routing`"),      // By location, one region has to answer the rest.
+    ("BP118", "there is no replica to promote"), // More replicas need more hosts.
 ];
 
 /// How a fix starts if it gives a value to paste.

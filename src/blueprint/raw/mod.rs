@@ -316,11 +316,11 @@ pub struct Policy {
     /// A comment on its own line covers the next line that is not a comment.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waive: Vec<Waiver>,
-    /// Missed objectives that do not fail `hagen assess`, each for one scenario and item.
-    /// The report shows them as ACCEPTED. They do not affect `hagen check`, which uses only `waive`.
+    /// Missed objectives that fail neither `hagen assess` nor TG001 of `hagen check`, each for one scenario and item.
+    /// The report shows them as ACCEPTED.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) accept: Vec<AcceptedRisk>,
-    /// The checks that do not stop `hagen validate` and `hagen render`, of BP285, BP288, BP289 and BP710.
+    /// The checks that do not stop `hagen validate` and `hagen render`, of BP285, BP288, BP289, BP710 and BP761.
     /// They still fail `hagen check`. `hagen upgrade` lists the checks that a deployed system fails.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["BP710"]]))]

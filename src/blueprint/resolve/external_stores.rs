@@ -138,6 +138,10 @@ impl Resolver<'_> {
                     .rests_on(path!["services"]),
             );
         }
+        // No provider manages it, so it is a cluster of CloudNativePG.
+        if let Some(client) = unconfigured.filter(|_| store.managed.is_none() && store.target == NeedTarget::Postgres) {
+            return Some(neither_new_nor_existing(store.name, client));
+        }
         let title = format!("`{section}.{}` is not rendered", store.name);
         let level = if callers.is_empty() || unconfigured.is_some() || unclear {
             Level::Warning
@@ -145,14 +149,6 @@ impl Resolver<'_> {
             Level::Info
         };
         let (why, fix) = match unconfigured {
-            // No provider manages it, so it is a cluster of CloudNativePG.
-            Some(service) if store.managed.is_none() && store.target == NeedTarget::Postgres => (
-                format!(
-                    "without `storage`, hagen takes it for a cluster that exists, and `{}` does not get its address",
-                    service.name
-                ),
-                format!("add `storage: {{size: 100Gi}}` for a new cluster, or set `{lacks}` to its address"),
-            ),
             Some(service) => (
                 format!(
                     "{} manages it, and `{}` does not get its address",
@@ -241,4 +237,20 @@ impl Resolver<'_> {
         let known = |region: Option<&Region>| region.is_some_and(|region| cross.endpoints.contains_key(&region.name));
         known(self.regions.first())
     }
+}
+
+/// Loading leaves this a warning, so that a recovery can use a blueprint of an earlier release. It stops `render`.
+fn neither_new_nor_existing(name: &str, client: &Service) -> Diagnostic {
+    let at = path!["postgres", name];
+    let title = format!("`{at}` has neither `storage` nor an `endpoint`");
+    Diagnostic::warning("BP761", Place::Value(at.key("manager")), title)
+        .because(format!(
+            "without `storage`, hagen renders no database, and `{}` gets no address of an existing one",
+            client.name
+        ))
+        .fix("add `storage: {size: 100Gi}` for a new cluster, or set `endpoint` to the address of an existing cluster")
+        .stand_in(at.key("storage").key("size"), "100Gi")
+        .rests_on(at.key("storage"))
+        .rests_on(at.key("endpoint"))
+        .rests_on(path!["services"])
 }
