@@ -152,9 +152,9 @@ pub(crate) fn tolerated_checks(ids: &BTreeSet<String>) -> FormerDefault {
         path: path!["policy", "renderDespite"],
         value: json!(ids),
         caveat: Some(
-            "These checks find output that can expose or overwrite data, and `hagen render` now refuses such output. \
-             Correct what `hagen validate` reports, and then remove this field. For BP710, test at once whether your \
-             database's address answers from outside.",
+            "These checks find output that lacks its database, or can expose or overwrite data, and `hagen render` now \
+             refuses such output. Correct what `hagen validate` reports, and then remove this field. For BP710, test \
+             at once whether your database's address answers from outside.",
         ),
         is_harmless_elsewhere: true,
     }
@@ -193,6 +193,11 @@ const IMAGES: [(u32, &str, &str); 6] = [
         "771f9eab5225587af259d84680cc69a5b6e374ac32bb24effafde1f3368a1241",
     ),
 ];
+
+/// Whether `hagen upgrade` may have written this image, for a blueprint with another version.
+pub(super) fn is_former_image(image: &str) -> bool {
+    IMAGES.iter().any(|(major, ..)| operator_image(*major) == image)
+}
 
 fn operator_image(version: u32) -> String {
     match IMAGES.iter().find(|(major, ..)| *major == version) {

@@ -176,3 +176,21 @@ fn the_earlier_side_of_a_comparison_needs_no_upgrade() {
         .exits(0)
         .lacks("no valid blueprint");
 }
+
+#[test]
+fn an_overlay_that_is_upgraded_later_gets_the_image_of_its_own_version() {
+    let shell = Shell::with_overlay(SMALL, "postgres: {main: {version: 17}}");
+    shell.run("upgrade b.yaml").exits(0);
+    let base = shell.read("b.yaml");
+    shell
+        .run("validate b.yaml o.yaml")
+        .exits(1)
+        .prints("run `hagen upgrade`");
+
+    shell.run("upgrade b.yaml o.yaml").exits(0);
+    assert_eq!(shell.read("b.yaml"), base);
+    shell.assert_contains(
+        "o.yaml",
+        &["postgresql:17.11-202608170816-standard-trixie@sha256:91e0de66"],
+    );
+}

@@ -2,6 +2,7 @@
 
 use super::Resolver;
 use crate::blueprint::cloudnative::{self, PASSWORD, REPLICATION};
+use crate::blueprint::former_defaults::{RequiredField, is_former_image};
 use crate::blueprint::merged_cluster::MergedCluster;
 use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::units::Bytes;
@@ -211,17 +212,22 @@ impl Resolver<'_> {
                 "the tag `{tag}` does not start with the version of PostgreSQL, {}",
                 spec.version()
             );
-            self.problems.push(
-                Diagnostic::error("BP407", place, title)
-                    .rests_on(at.key("version"))
-                    .because("the operator reads the version from the tag, and upgrades the data when it rises")
-                    .fix(match cloudnative::current_image(spec.version()) {
-                        Some(image) if !keeps_pods => {
-                            format!("set `image: {image}`, or make the tag and `version` agree")
-                        }
-                        _ => "make the tag and `version` agree".to_owned(),
-                    }),
-            );
+            let mut fix = match cloudnative::current_image(spec.version()) {
+                Some(image) if !keeps_pods => format!("set `image: {image}`, or make the tag and `version` agree"),
+                _ => "make the tag and `version` agree".to_owned(),
+            };
+            let mut problem = Diagnostic::error("BP407", place, title)
+                .rests_on(at.key("version"))
+                .because("the operator reads the version from the tag, and upgrades the data when it rises");
+            // An upgrade with other overlays has written the image of their version into the base.
+            if !keeps_pods && is_former_image(image.as_str()) {
+                let field = RequiredField::OperatorImage {
+                    version: spec.version(),
+                };
+                problem.former_default = Some(Box::new(field.former_default(&at.key("image"))));
+                fix.push_str(". If hagen 0.6 or earlier has deployed this `version`, run `hagen upgrade` instead");
+            }
+            self.problems.push(problem.fix(fix));
         } else if !keeps_pods
             && ["patroni", "spilo"]
                 .iter()
