@@ -104,7 +104,10 @@ impl Loaded {
 enum Completion {
     None,
     FormerDefaults,
-    StandIns,
+    /// One stand-in can make further fields necessary, which the next round fills.
+    StandIns {
+        rounds: usize,
+    },
 }
 
 /// The texts as trees: bases and overlays, before anything is merged.
@@ -263,10 +266,10 @@ impl Files {
         self
     }
 
-    /// Reads the files as if the user had added the fields that the errors ask for.
+    /// Reads the files as if the user had added the fields that the errors ask for, in so many `rounds`.
     #[must_use]
-    pub(crate) const fn with_stand_ins(mut self) -> Self {
-        self.completion = Completion::StandIns;
+    pub(crate) const fn with_stand_ins(mut self, rounds: usize) -> Self {
+        self.completion = Completion::StandIns { rounds };
         self
     }
 
@@ -368,7 +371,9 @@ impl Files {
                     Completion::FormerDefaults => {
                         assumed::resolve_with_former_defaults(&mut document, environment, &mut assumed)
                     }
-                    Completion::StandIns => assumed::resolve_with_stand_ins(&mut document, environment),
+                    Completion::StandIns { rounds } => {
+                        assumed::resolve_with_stand_ins(&mut document, environment, rounds)
+                    }
                 };
                 if let Some(blueprint) = &mut blueprint {
                     problems.extend(stopped::add_stopped_regions(self, &self.bases[base], blueprint));

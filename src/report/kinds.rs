@@ -118,7 +118,13 @@ fn normalize_wording(finding: &Diagnostic) -> String {
         }
     }
     out.push('\n');
+    // The user must make each edit that an error of a blueprint advises, so its values count too.
+    let needs_own_edit = finding.level == Level::Error && !matches!(finding.primary.place, Place::Span(_));
     for (at, part) in fix.split('`').enumerate() {
+        if at % 2 == 1 && needs_own_edit && part.contains(": ") {
+            out.push_str(part);
+            continue;
+        }
         let first = part
             .find(|c: char| !c.is_alphanumeric() && !"_-.".contains(c))
             .map_or(part, |end| &part[..end]);

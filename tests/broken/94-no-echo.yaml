@@ -6,7 +6,7 @@ regions:
     role: primary
     provider: aws
     zones: [za, zb, zc]
-    loadBalancer: {dnsName: a-1.us-east-1.elb.amazonaws.com, hostedZoneId: Z35SXDOTRQ7X7K}
+    loadBalancer: {dnsName: a-1.us-east-1.elb.amazonaws.com, hostedZoneId: Z35SXDOTRQ7X7K}  # expect: BP131
 services:
   api:
     image: registry.example.com/a/b:1.0@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
@@ -25,4 +25,4 @@ dns:
   zone: example.com
   hostedZoneId: Z0931127EXAMPLE
   records:
-    api: {routing: geo}  # expect: BP017
+    api: {routing: geo}  # expect: BP017 BP053

@@ -25,15 +25,12 @@ fn drafts() -> impl Strategy<Value = Value> {
             "backup": {"full": "0 3 * * *", "to": ["backup.store"]},
         })),
     );
-    let redis = some_fields(json!({"use": "queue", "topology": "sentinel"}));
+    let redis = prop::sample::select(vec!["queue", "sessions"])
+        .prop_flat_map(|usage| some_fields(json!({"use": usage, "topology": "sentinel"})));
     let rpo = prop::sample::select(vec!["15m", "1h", "1d"]);
     (postgres, redis, rpo).prop_map(|((manager, mut postgres), mut redis, rpo)| {
         postgres["manager"] = json!(manager);
         postgres["version"] = json!(17);
-        if manager == "cloudnative-pg" {
-            // Without it, the cluster counts as one that exists already.
-            postgres["storage"] = json!({"size": "50Gi"});
-        }
         redis["memory"] = json!("512Mi");
         json!({
             "apiVersion": "hagen.dev/v1",
@@ -136,4 +133,81 @@ fn a_missing_field_hides_no_error_and_gets_no_value_from_fix() {
         .prints("error[BK025]")
         .prints("the rules ran as if each missing field had");
     assert_eq!(shell.read("draft.yaml"), draft);
+}
+
+#[test]
+fn a_misspelled_manager_hides_no_missing_field() {
+    for manager in ["cnpg", "cloudnativepg", "CloudNativePG"] {
+        let shell = Shell::with_blueprint(&format!(
+            "apiVersion: hagen.dev/v1\nkind: Blueprint\nmetadata: {{name: desk}}\n\
+             regions: {{home: {{role: primary, zones: [a, b, c]}}}}\n\
+             postgres: {{main: {{manager: {manager}, storage: {{size: 50Gi}}}}}}\n"
+        ));
+        shell
+            .run("check b.yaml")
+            .exits(1)
+            .prints("did you mean `cloudnative-pg`?")
+            .prints("`postgres.main.image` is missing")
+            .prints("`postgres.main.pool.mode` is missing");
+    }
+}
+
+#[test]
+fn errors_that_need_different_edits_each_show_their_advice() {
+    let shell = Shell::with_blueprint(
+        "apiVersion: hagen.dev/v1\nkind: Blueprint\nmetadata: {name: desk}\nobjectives: {rpo: 1h}\n\
+         regions: {home: {role: primary, zones: [a, b, c]}}\n\
+         postgres: {main: {manager: cloudnative-pg, storage: {size: 50Gi}}}\n\
+         redis: {jobs: {use: queue, topology: sentinel, memory: 1Gi}}\n",
+    );
+    shell
+        .run("check b.yaml")
+        .prints("add `backup: {full: ")
+        .prints("add `backup: {snapshot: ");
+}
+
+const HEAD: &str = "apiVersion: hagen.dev/v1\nkind: Blueprint\nmetadata: {name: desk}\n\
+                    regions: {home: {role: primary, zones: [a, b, c]}}\n";
+
+#[test]
+fn the_advice_for_a_shorthand_keeps_the_users_choice() {
+    let shell = Shell::with_blueprint(&format!(
+        "{HEAD}services: {{beat: {{image: 'example.com/beat:1', replicas: 1}}}}\npostgres: {{main: {{pool: false}}}}\n"
+    ));
+    shell
+        .run("check b.yaml")
+        .prints("set `replicas: {min: 1}`")
+        .prints("set `pool: {kind: none}`")
+        .lacks("mode: transaction")
+        .prints("the next run may find more");
+}
+
+#[test]
+fn a_cluster_with_hosts_is_asked_for_what_hosts_need() {
+    let shell = Shell::with_blueprint(&format!(
+        "{HEAD}postgres:\n  main:\n    hosts:\n      a: {{address: 10.0.0.1, zone: a}}\n      \
+         b: {{address: 10.0.0.2, zone: b}}\n      c: {{address: 10.0.0.3, zone: c}}\n"
+    ));
+    shell
+        .run("check b.yaml")
+        .prints("`hosts` requires `platform: hosts`")
+        .prints("`postgres.main.tls` is missing")
+        .lacks("BP041")
+        .lacks("BP042");
+}
+
+#[test]
+fn a_database_that_needs_a_standby_is_asked_for_the_fields_of_that_standby() {
+    let regions = "regions: {home: {role: primary, zones: [a, b, c]}, west: {role: secondary, zones: [d, e, f]}}";
+    let shell = Shell::with_blueprint(&format!(
+        "apiVersion: hagen.dev/v1\nkind: Blueprint\nmetadata: {{name: desk}}\n{regions}\n\
+         services: {{web: {{image: 'example.com/web:1', needs: {{postgres.main: {{}}}}}}}}\n\
+         postgres: {{main: {{manager: cloudnative-pg, storage: {{size: 50Gi}}}}}}\n"
+    ));
+    shell
+        .run("check b.yaml")
+        .prints("error[BP135]")
+        .prints("`postgres.main.tls` is missing")
+        .prints("`postgres.main.fence` is missing")
+        .lacks("west.example.com");
 }

@@ -30,7 +30,9 @@ pub(crate) fn volume_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> 
         VolumeOrigin::NodeDisk => format!("the directory `{name}` on the node's disk"),
         VolumeOrigin::Ephemeral => "the data in the pod's ephemeral storage".to_owned(),
     };
-    let fix = format!("back it up and set `{backup}`, or set `scratch: true` there if it may start empty");
+    let fix = format!(
+        "back it up and set `{backup}: {{maxAge: DURATION}}`, or set `scratch: true` there if it may start empty"
+    );
     let (reach, place) = match fault {
         VolumeFault::Node => (VolumeScope::Node, "node"),
         VolumeFault::Zone => (VolumeScope::Zone, "zone"),

@@ -46,17 +46,20 @@ fn assume_former_defaults(root: &mut Node, problems: &[Diagnostic], assumed: &mu
     true
 }
 
-/// Resolves a tree of valid form, after giving it the stand-ins of its errors.
+/// Resolves a tree of valid form, after giving it the stand-ins of its errors so many times.
 pub(super) fn resolve_with_stand_ins(
     document: &mut Document,
     environment: Option<&str>,
+    rounds: usize,
 ) -> (Option<Blueprint>, Vec<Diagnostic>) {
-    let (blueprint, problems) = deserialize_and_resolve(document, environment);
-    if problems.iter().all(|problem| problem.stand_ins.is_empty()) {
-        return (blueprint, problems);
+    for _ in 0..rounds {
+        let (blueprint, problems) = deserialize_and_resolve(document, environment);
+        if problems.iter().all(|problem| problem.stand_ins.is_empty()) {
+            return (blueprint, problems);
+        }
+        let stand_ins = problems.iter().flat_map(|problem| &problem.stand_ins);
+        add_fields(&mut document.root, stand_ins.map(|it| (&it.path, &it.value)));
     }
-    let stand_ins = problems.iter().flat_map(|problem| &problem.stand_ins);
-    add_fields(&mut document.root, stand_ins.map(|it| (&it.path, &it.value)));
     deserialize_and_resolve(document, environment)
 }
 

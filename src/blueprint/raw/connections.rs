@@ -12,7 +12,7 @@ use crate::blueprint::units::Duration;
 /// The connection pool.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[schemars(extend("examples" = [{"mode": "transaction", "preparedStatements": 200, "size": 25}]))]
+#[schemars(extend("examples" = [{"mode": "session", "size": 25}]))]
 pub struct Pool {
     /// PgBouncer, or none.
     #[serde(default)]

@@ -100,6 +100,21 @@ impl Resolver<'_> {
     }
 
     fn check_patroni_pods(&mut self, at: &Path, spec: &raw::Postgres) {
+        // This cluster is probably not meant for pods, so the user must not be asked for their images and volumes.
+        if !spec.hosts.is_empty() {
+            self.problems.push(
+                Diagnostic::error(
+                    "BP043",
+                    Place::Key(at.key("hosts")),
+                    "`hosts` requires `platform: hosts`",
+                )
+                .rests_on(at.key("platform"))
+                .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
+                .fix("set `platform: hosts`, or `members: 3` instead of the hosts")
+                .stand_in(at.key("platform"), "hosts"),
+            );
+            return;
+        }
         let pool = spec.pool.kind == raw::PoolKind::Pgbouncer;
         let images = [
             (spec.image.is_none(), at.key("image"), "members"),
@@ -122,6 +137,7 @@ impl Resolver<'_> {
             let problem = Diagnostic::error("BP041", Place::Key(place), title)
                 .rests_on(at.key("manager"))
                 .rests_on(at.key("platform"))
+                .rests_on(at.key("hosts"))
                 .rests_on(at.key("consensus").key("kind"))
                 .rests_on(at.key("pool").key("kind"))
                 .because("no project publishes a suitable image, so you must build your own")
@@ -134,21 +150,10 @@ impl Resolver<'_> {
                 Diagnostic::error("BP042", Place::Key(at.key("storage")), "the volume size is missing")
                     .rests_on(at.key("manager"))
                     .rests_on(at.key("platform"))
+                    .rests_on(at.key("hosts"))
                     .because("a database on Kubernetes needs a volume, and its size has no default")
                     .fix("add `storage: {size: 100Gi}`")
                     .stand_in(at.key("storage").key("size"), "100Gi"),
-            );
-        }
-        if !spec.hosts.is_empty() {
-            self.problems.push(
-                Diagnostic::error(
-                    "BP043",
-                    Place::Key(at.key("hosts")),
-                    "`hosts` requires `platform: hosts`",
-                )
-                .rests_on(at.key("platform"))
-                .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
-                .fix("set `platform: hosts`, or `members: 3` instead of the hosts"),
             );
         }
         if spec.failover.watchdog == raw::Watchdog::Required {

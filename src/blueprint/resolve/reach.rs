@@ -1,6 +1,8 @@
 //! Checks that services in every region can reach their dependencies. A service without an address starts, then fails
 //! on its first call.
 
+use serde_json::{Value, json};
+
 use super::Resolver;
 use crate::blueprint::{Need, NeedTarget, Region, Service, names, raw, strategy};
 use crate::diagnostics::{Diagnostic, Place};
@@ -91,18 +93,22 @@ impl Resolver<'_> {
         };
         let store = path![section, &need.name];
         // BP680 refuses `crossRegion` until the cutover, and a fixed address would not follow the cutover.
-        let fix = if need.target == NeedTarget::Postgres
-            && self
-                .spec
-                .postgres
-                .get(need.name.as_str())
-                .is_some_and(|cluster| cluster.migrate_from.is_some())
-        {
+        let cluster = self
+            .spec
+            .postgres
+            .get(need.name.as_str())
+            .filter(|_| need.target == NeedTarget::Postgres);
+        let is_migrating = cluster.is_some_and(|cluster| cluster.migrate_from.is_some());
+        let fix = if is_migrating {
             format!("migrate with `{primary}` as the only region, and then add the others together with `crossRegion`")
         } else {
             format!("{way}; or set the address yourself: `env: {{{variable}: HOST}}`")
         };
         let mut problem = Diagnostic::error("BP135", place, title).because(because).fix(fix);
+        if !is_migrating && cluster.is_some_and(|cluster| cluster.cross_region.is_none()) {
+            let standby = stand_in_standby(&need.name, primary, &names);
+            problem = problem.stand_in(store.key("crossRegion"), standby);
+        }
         problem.rests_on = ["crossRegion", "regions", "manager", "platform"]
             .map(|field| store.key(field))
             .to_vec();
@@ -161,4 +167,11 @@ fn quote_names(names: &[&str]) -> String {
         .map(|name| format!("`{name}`"))
         .collect::<Vec<_>>()
         .join(", ")
+}
+
+/// The `crossRegion` that BP135 advises, with which one run can also ask for `tls` and `fence`.
+fn stand_in_standby(cluster: &str, primary: &str, others: &[&str]) -> Value {
+    let regions = std::iter::once(&primary).chain(others);
+    let endpoints = regions.map(|region| (*region, format!("{cluster}.{region}.example.com")));
+    json!({"to": others, "endpoints": Value::from_iter(endpoints)})
 }

@@ -26,6 +26,11 @@ impl Fix {
 /// A fragment of a pattern, its description and a fix. The first match wins.
 const FORMS: &[(&str, &str, Fix)] = &[
     (
+        "^(/[.]{0,2}",
+        "it must be an absolute path without `.`, `..`, `%`, `:`, `,` or `+`",
+        Fix::Fallback("use something like `/srv/data`"),
+    ),
+    (
         "+/[0-9]{1,3}$",
         "it must be a network in CIDR notation",
         Fix::Rule("give the first address and the length of the prefix, such as `10.0.0.0/8` or `10.1.2.3/32`"),

@@ -1,6 +1,6 @@
 //! Repairs a tree so that it matches the schema. References can then be checked in the same run.
 //!
-//! Invalid values are dropped. A required value is replaced by a placeholder, and its path is recorded.
+//! Invalid values are dropped, unless they are misspelled choices. A required value is replaced by a placeholder, and its path is recorded.
 
 use std::collections::HashSet;
 
@@ -40,12 +40,12 @@ impl Repair {
     }
 
     fn repair_contents(&mut self, node: &Node, schema: &Value, path: &Path) -> Option<Node> {
-        if self.bad.contains(&node.span) && matches!(node.kind, NodeKind::Scalar(_)) {
-            return None;
-        }
         let outer = schema;
         let schema = follow(schema);
         let get = |key: &str| outer.get(key).or_else(|| schema.get(key));
+        if self.bad.contains(&node.span) && matches!(node.kind, NodeKind::Scalar(_)) {
+            return intended_choice(node, get("enum")?);
+        }
         // Resolution reads a Cluster's image and login from its block, and would report them as missing.
         if get("x-hagen-patch").is_some() && path.starts_with(&Path::root().key("postgres")) {
             return node.map().map(|_| node.clone());
@@ -109,6 +109,21 @@ impl Repair {
         };
         Some(Node { span: node.span, kind })
     }
+}
+
+/// The choice that the error suggests for a misspelled one. A field such as `manager` decides which other fields are
+/// required, so without it their errors would wait for the next run.
+fn intended_choice(node: &Node, choices: &Value) -> Option<Node> {
+    let choices = choices.as_array()?.iter().filter_map(Value::as_str);
+    let intended = super::suggest::best_candidate(&node.scalar()?.text, choices)?;
+    let scalar = Scalar {
+        text: intended.into(),
+        plain: false,
+    };
+    Some(Node {
+        span: node.span,
+        kind: NodeKind::Scalar(scalar),
+    })
 }
 
 fn property_schema<'a>(outer: &'a Value, schema: &'a Value, key: &str) -> Option<&'a Value> {

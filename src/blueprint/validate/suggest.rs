@@ -9,11 +9,12 @@ use crate::document::node::{Entry, Node};
 use crate::document::{Path, Step, alike};
 
 /// Terms of other systems with hagen's equivalents. A pair applies only where the equivalent is valid.
-const SYNONYMS: [(&str, &str); 41] = [
+const SYNONYMS: [(&str, &str); 42] = [
     ("amazon", "aws"),
     ("auto", "automatic"),
     ("bucketname", "bucket"),
     ("caching", "cache"),
+    ("cnpg", "cloudnative-pg"),
     ("concurrency", "bulkhead"),
     ("cron", "full"),
     ("cron", "snapshot"),
@@ -145,6 +146,12 @@ pub(crate) fn type_fix(node: &Node, outer: &Value, path: &Path) -> Option<String
     {
         return Some(format!("set `{name}: [{}]`", quote_if_needed(text)));
     }
+    if let Some(fix) = node
+        .scalar()
+        .and_then(|scalar| shorthand_fix(name, &scalar.text, schema))
+    {
+        return Some(fix);
+    }
     // A secret reference under `env`.
     let in_env = path.steps().iter().rev().nth(1) == Some(&Step::Key("env".to_owned()));
     if in_env && let Some(entries) = node.map() {
@@ -162,6 +169,22 @@ pub(crate) fn type_fix(node: &Node, outer: &Value, path: &Path) -> Option<String
         ));
     }
     None
+}
+
+/// The map that a single value stands for. The field's example would replace the user's choice with another.
+fn shorthand_fix(name: &str, text: &str, schema: &Value) -> Option<String> {
+    let fields = &schema["properties"];
+    let can_be_none = || {
+        follow(&fields["kind"])["enum"]
+            .as_array()
+            .is_some_and(|kinds| kinds.contains(&"none".into()))
+    };
+    let map = match text {
+        "false" | "none" if can_be_none() => "kind: none".to_owned(),
+        _ if fields["min"].is_object() => format!("min: {}", text.parse::<u32>().ok()?),
+        _ => return None,
+    };
+    Some(format!("set `{name}: {{{map}}}`"))
 }
 
 /// The reference that a key of `needs` without its second half stands for: `postgres: main` is `postgres.main: {}`.

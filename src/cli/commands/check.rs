@@ -267,12 +267,12 @@ fn check_inputs(
     let mut runs = Vec::new();
     for base in 0..files.bases().max(1) {
         let mut of_base = check_base(loading::load_all(&files, base, environment), flags, checker, output)?;
-        if drafts::lacks_fields(&of_base) {
-            let completed = loading::load_all(&files.clone().with_stand_ins(), base, environment);
+        let check_completed = |rounds| {
+            let completed = loading::load_all(&files.clone().with_stand_ins(rounds), base, environment);
             // The user has not written the stand-ins, so their failure must not hide the errors that are known.
-            let completed = check_base(completed, flags, checker, &mut Console::silent()).unwrap_or_default();
-            drafts::add_further_errors(&mut of_base, completed, output);
-        }
+            check_base(completed, flags, checker, &mut Console::silent()).unwrap_or_default()
+        };
+        drafts::add_hidden_errors(&mut of_base, check_completed, output);
         runs.extend(of_base);
     }
     runs.iter_mut()

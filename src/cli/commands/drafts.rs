@@ -7,28 +7,72 @@ use std::collections::{BTreeSet, HashSet};
 use super::checked::BlueprintRun;
 use crate::blueprint::load;
 use crate::cli::output::Console;
-use crate::diagnostics::{Diagnostic, Level, Place, StandIn};
+use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Path;
 
-fn stand_ins(runs: &[BlueprintRun]) -> impl Iterator<Item = &StandIn> {
+/// Adds the errors that missing fields hide. `check_completed` checks the blueprint after so many rounds of stand-ins.
+///
+/// For example, a new CloudNativePG cluster needs `storage`. Only with it does it need an `image`, and only with both
+/// can the rules find that it has no backup.
+pub(super) fn add_hidden_errors(
+    runs: &mut [BlueprintRun],
+    check_completed: impl Fn(usize) -> Vec<BlueprintRun>,
+    output: &mut Console,
+) {
+    // No policy raises the findings of an invalid blueprint, so BP761 would remain a warning beside the other errors.
+    let invalid = runs.iter_mut().filter(|run| run.loaded.blueprint.is_none());
+    for finding in invalid.flat_map(|run| &mut run.findings) {
+        if !finding.stand_ins.is_empty() {
+            finding.level = Level::Error;
+        }
+    }
+
+    let mut filled = BTreeSet::new();
+    let mut has_added = false;
+    let mut have_rules_run = are_valid(runs);
+    for rounds in 1.. {
+        let missing = missing_fields(runs);
+        if missing == filled {
+            break;
+        }
+        let completed = check_completed(rounds);
+        have_rules_run = !completed.is_empty() && are_valid(&completed);
+        has_added |= add_further_errors(runs, completed, &missing);
+        filled = missing;
+    }
+
+    if !have_rules_run {
+        output.note("the rules for risks need a valid blueprint, so the next run may find more");
+    } else if has_added {
+        output.note("the rules ran as if each missing field had the first value that its error advises");
+    }
+}
+
+fn are_valid(runs: &[BlueprintRun]) -> bool {
+    runs.iter().all(|run| run.loaded.blueprint.is_some())
+}
+
+fn is_open_error(finding: &Diagnostic) -> bool {
+    finding.level == Level::Error && finding.waived.is_none()
+}
+
+fn missing_fields(runs: &[BlueprintRun]) -> BTreeSet<Path> {
     let findings = runs.iter().flat_map(|run| &run.findings);
-    findings.flat_map(|finding| &finding.stand_ins)
+    let stand_ins = findings.filter(|it| is_open_error(it)).flat_map(|it| &it.stand_ins);
+    stand_ins.map(|stand_in| stand_in.path.clone()).collect()
 }
 
-pub(super) fn lacks_fields(runs: &[BlueprintRun]) -> bool {
-    stand_ins(runs).next().is_some()
-}
-
-/// Adds the errors that only the `completed` runs show. Warnings can wait until the blueprint is valid.
-pub(super) fn add_further_errors(runs: &mut [BlueprintRun], completed: Vec<BlueprintRun>, output: &mut Console) {
-    let missing: BTreeSet<Path> = stand_ins(runs).map(|stand_in| stand_in.path.clone()).collect();
+/// Adds the errors that only the `completed` runs show, and returns whether there are any. Warnings can wait until the
+/// blueprint is valid.
+fn add_further_errors(runs: &mut [BlueprintRun], completed: Vec<BlueprintRun>, missing: &BTreeSet<Path>) -> bool {
     let findings = runs.iter().flat_map(|run| &run.findings);
     let known: HashSet<(String, Place)> = findings.map(fault_of).collect();
     let is_further_error = |finding: &Diagnostic| {
-        finding.level == Level::Error
-            && finding.waived.is_none()
+        // A stand-in can make another field necessary, as `platform: hosts` does for `tls`.
+        let is_missing_field = !finding.stand_ins.is_empty();
+        is_open_error(finding)
             && !known.contains(&fault_of(finding))
-            && !concerns_any(finding, &missing)
+            && (is_missing_field || !concerns_any(finding, missing))
     };
 
     let mut has_added = false;
@@ -40,9 +84,7 @@ pub(super) fn add_further_errors(runs: &mut [BlueprintRun], completed: Vec<Bluep
         }
         load::sort(&run.loaded.document, &mut run.findings);
     }
-    if has_added {
-        output.note("the rules ran as if each missing field had the first value that its error advises");
-    }
+    has_added
 }
 
 fn fault_of(finding: &Diagnostic) -> (String, Place) {

@@ -2,12 +2,11 @@
 //!
 //! # What it finds
 //! A PostgreSQL cluster under Patroni without `backup` that has a recovery point objective; a Redis without `backup` that
-//! contains a queue, or sessions with an objective of their own or of their tier. The rule also reports such a datastore if it
-//! has no objective while others have one. For a CloudNativePG Cluster that keeps its `settings`, a missing backup is a
-//! warning, as it is in the Cluster's manifest.
+//! contains a queue or sessions. The rule also reports a database or a queue that has no objective while others have one.
+//! For a CloudNativePG Cluster that keeps its `settings`, a missing backup is a warning, as it is in the Cluster's manifest.
 //!
-//! The rule skips caches, pub/sub and managed services. It also skips sessions that only the general objective covers, because
-//! losing them only logs users out.
+//! The rule skips caches, pub/sub and managed services. It also skips sessions if `policy.accept` accepts their loss in
+//! `data-corruption`, because that only logs users out.
 //! In files: a setting switches a datastore's backups off. It is a warning if an operator's database has no scheduled
 //! backup among the files, and no backup script names one of its Services. A replica of another database is skipped.
 //!
@@ -35,9 +34,9 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::assess::scenarios::figures::{self, SystemPart};
-use crate::blueprint::Redis;
 use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::raw::{Scenario, Target, Tier, Usage};
+use crate::blueprint::{ItemRef, Redis};
 use crate::document::Path;
 use crate::plan::targets::{ObjectiveKind, ScenarioTarget, scenario_target};
 use crate::rules::prelude::*;
@@ -85,13 +84,9 @@ fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<D
     for redis in system.redis().filter(|redis| redis.is_self_hosted()) {
         let at = path!["redis", redis.name];
         let target = scenario_target(blueprint, &*redis, ObjectiveKind::Rpo, Scenario::DataCorruption);
-        let general = |target: &ScenarioTarget| {
-            let text = target.at.to_string();
-            text == "objectives.rpo" || text.starts_with("objectives.scenarios")
-        };
         let kept = match redis.spec.usage() {
             Usage::Queue => true,
-            Usage::Sessions => target.as_ref().is_some_and(|target| !general(target)),
+            Usage::Sessions => target.is_some() && !is_loss_accepted(blueprint, &redis),
             Usage::Cache | Usage::Pubsub => false,
         };
         if kept {
@@ -100,6 +95,13 @@ fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<D
             findings.extend(check_store(&at, &redis.name, target, has_backup, has_any_rpo, &fix));
         }
     }
+}
+
+/// TG001 reports the loss again when the acceptance expires.
+fn is_loss_accepted(blueprint: &Blueprint, redis: &Redis) -> bool {
+    let item = ItemRef::Redis(&redis.name).to_string();
+    let mut risks = blueprint.spec.policy.accept.iter();
+    risks.any(|risk| risk.at == item && risk.scenario == Scenario::DataCorruption.name())
 }
 
 /// Advises a schedule that meets the target, so that BK003 does not follow.

@@ -4,7 +4,7 @@
 //! Region loss has an RTO and needs a manual step: promoting a PostgreSQL standby or opening a gated DNS record. The rule reports
 //! a missing `operations.decision.regionFailover`, an empty `operations.escalation`, or a first contact without `respondWithin`.
 //!
-//! It also reports a missing `operations.decision.restore` if there are backups and an RTO for `data-corruption`. A general RTO
+//! It also warns of a missing `operations.decision.restore` if there are backups and an RTO for `data-corruption`. A general RTO
 //! does not require that field.
 //!
 //! # Why it matters
@@ -113,7 +113,8 @@ fn manual_gate(blueprint: &Blueprint) -> Option<(Path, &'static str)> {
     Some((path!["dns", "records", gated.next()?.0, "gate"], "opened manually"))
 }
 
-/// Reports an explicit data-corruption RTO that lacks a decision time.
+/// Reports an explicit data-corruption RTO that lacks a decision time. It is a warning, because TG001 advises such an
+/// RTO, and following that advice must not uncover another error.
 fn check_restore_decision(blueprint: &Blueprint) -> Option<Diagnostic> {
     let postgres = blueprint
         .postgres
@@ -135,13 +136,17 @@ fn check_restore_decision(blueprint: &Blueprint) -> Option<Diagnostic> {
     });
     let (rto, at) = declared?;
     Some(
-        RULE.finding(Place::Value(at), "the time to decide on a restore is not set")
-            .label(format!("the RTO is {rto:#}"))
-            .also(Place::Key(path!["operations", "decision", "restore"]), "not set")
-            .because(
-                "a restore discards later writes, so someone must approve it; that decision is part of the recovery \
+        RULE.finding_as(
+            Level::Warning,
+            Place::Value(at),
+            "the time to decide on a restore is not set",
+        )
+        .label(format!("the RTO is {rto:#}"))
+        .also(Place::Key(path!["operations", "decision", "restore"]), "not set")
+        .because(
+            "a restore discards later writes, so someone must approve it; that decision is part of the recovery \
                  time (X-HU-2)",
-            )
-            .fix("set `operations.decision.restore` to the time measured in a drill"),
+        )
+        .fix("set `operations.decision.restore` to the time measured in a drill"),
     )
 }
