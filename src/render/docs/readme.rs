@@ -6,12 +6,12 @@ use serde::Serialize;
 
 use super::secrets::{self, SecretKeyRow, SecretRules};
 use super::steps::{self, KubernetesSteps, PromotionSteps};
-use crate::blueprint::raw;
+use crate::blueprint::{Blueprint, Service, raw};
 use crate::path;
 use crate::plan::migration::MigrationNotice;
 use crate::plan::outside_programs::used_programs;
 use crate::plan::versions::{OutsideProgram, SupportedVersions};
-use crate::plan::{Plan, RegionPlan};
+use crate::plan::{Plan, RegionPlan, calls};
 use crate::render::omission::OmittedParts;
 use crate::render::{ArtifactKind, Family, File, Job, Jobs, Renderer};
 
@@ -88,6 +88,18 @@ struct RegionSteps<'a> {
     sentinel: Vec<String>,
 }
 
+/// Many published images do not start under the default restrictions, and their errors do not name hagen's fields.
+fn image_requirement(blueprint: &Blueprint) -> Option<String> {
+    let is_restricted =
+        |service: &&Service| service.spec.adopted.is_none() && service.spec.security.has_default_values();
+    let service = calls::kubernetes_workloads(blueprint).find(is_restricted)?;
+    let user = service.spec.security.run_as_user()?;
+    Some(format!(
+        "Images of services that run as user {user} and write only to /tmp. For an image that needs another user or \
+         directory, set security.runAsUser or security.writable in its service."
+    ))
+}
+
 /// Renders the README unless the output is empty. `jobs` must be sorted by path.
 pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut Vec<Job>) {
     if jobs.is_empty() {
@@ -114,6 +126,7 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
             .prerequisites
             .iter()
             .map(|prerequisite| prerequisite.text.clone())
+            .chain(image_requirement(blueprint))
             .collect(),
         versions: version_rows(plan, jobs),
         differ: secrets.iter().any(|key| !key.is_needed_everywhere()),
