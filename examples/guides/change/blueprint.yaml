@@ -51,6 +51,7 @@ redis:
       snapshot: "0 3 * * *"
       to: [backup.store]
       image: registry.example.com/redis-backup:8.0
+    objectives: {scenarios: {data-corruption: {rpo: 25h}}}
 
 backup:
   store:
