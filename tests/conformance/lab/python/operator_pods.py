@@ -41,7 +41,7 @@ def installed():
 def is_operated(pod):
     """Whether the pod runs one of the project's images."""
     labels = pod["metadata"].get("labels", {})
-    return "cnpg.io/cluster" in labels or labels.get("app.kubernetes.io/name") == "test-restore"
+    return "cnpg.io/cluster" in labels or labels.get("app.kubernetes.io/name") in ("test-restore", "postgres-fence")
 
 
 def has_socket(directory):

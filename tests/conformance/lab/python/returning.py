@@ -13,6 +13,9 @@ OPERATOR = f"""{PATRONI}strategy: pilot-light
 services: {{shop: {{replicas: {{min: 3, max: 6}}, autoscale: {{cpu: 60%}}}}}}
 operations: {{gitops: {team.GITOPS}}}
 """
+UNPOOLED = """postgres: {main: {fence: true, pool: {kind: none, mode: null, size: null, replicas: null}, crossRegion: {poolEndpoints: null}}}
+services: {shop: {needs: {postgres.main: {via: null}}}}
+"""
 # Seconds for which a client keeps trying beside the old primary.
 TRYING = 60
 
@@ -50,8 +53,8 @@ def fail_over(me):
     ok(f"the client in west waited {me.writer.gap(me.cut - 5)} s ({took})")
 
 
-def power_returns(me):
-    count = len(me.local.rows)
+def restore_power(me):
+    """Returns the client that starts with the region."""
     # The client from before the cut may wait for its last answer for ever, so another one starts with the region.
     restarted = Writer("restarted", me.local.login, keep=True)
     me.lab.stack.callback(restarted.done.set)
@@ -59,6 +62,12 @@ def power_returns(me):
     me.lab.store.thaw()
     me.east.power_on()
     wait("PostgreSQL in east is a primary again", PATIENCE, lambda: me.east.sql("SELECT pg_is_in_recovery()") == "f")
+    return restarted
+
+
+def power_returns(me):
+    count = len(me.local.rows)
+    restarted = restore_power(me)
     since = time.monotonic()
     time.sleep(TRYING)
     attempts, in_west = (sum(at > since for at, _ in events) for events in (restarted.refused, me.writer.rows))
@@ -69,6 +78,21 @@ def power_returns(me):
     expect(in_west and me.writer.gap(since) < TRYING / 4, f"west acknowledged {in_west} rows in those {TRYING} s", me.writer.refused[-3:])
     lost = [at for writer in (me.local, me.writer) for at, _ in me.missing_rows(me.west, writer)]
     expect(all(at < me.cut for at in lost), f"west lacks {len(lost)} of {count + len(me.writer.rows)} acknowledged rows, and none from after the cut", lost)
+
+
+def power_returns_without_pool(me):
+    """Nothing holds the client back, so it races the fence's own pods."""
+    restarted = restore_power(me)
+    record = "SELECT shobj_description(oid, 'pg_database') FROM pg_database"
+    wait("east records the fence", PATIENCE, lambda: " fenced" in me.east.sql(record))
+    # The fence ends the open sessions half a second after its record.
+    since = time.monotonic() + 2
+    time.sleep(TRYING)
+    late = [at for writer in (restarted, me.local) for at, _ in writer.rows if at > since]
+    expect(not late and restarted.refused[-1][0] > since, "east then refuses every row", late)
+    expect(any(at > since for at, _ in me.writer.rows), "west still takes rows", me.writer.refused[-3:])
+    times = [at for at, _ in restarted.rows]
+    ok(f"before that, east acknowledged {len(times)} rows in {max(times, default=0) - min(times, default=0):.1f} s")
 
 
 def backups_resume(me):
