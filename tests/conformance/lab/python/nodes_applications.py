@@ -7,7 +7,6 @@ import os
 import re
 import secrets
 import shutil
-import socket
 import threading
 import time
 from collections.abc import Callable
@@ -17,7 +16,7 @@ import yaml
 import nodes_api
 import nodes_secrets
 from derived import Scenario, Stall
-from nodes_faults import NODES
+from nodes_faults import NODES, expect_same_zone_pools
 from nodes_system import PATIENCE, ROOT, System, expect, is_ready
 from postgres import NEW_KEY, Failure, ok, wait
 
@@ -166,19 +165,6 @@ class Client:
     def longest_gap(self, since: float) -> float:
         times = [since, *(at for at in list(self.confirmed.values()) if at > since)]
         return max(later - earlier for earlier, later in itertools.pairwise(times))
-
-
-def expect_same_zone_pools(system: System) -> None:
-    """A client without a timeout would hang on the pool of a lost zone. Each node of the lab is a zone."""
-    pods = [pod for pod in system.objects("pods") if pod["status"]["phase"] == "Running"]
-    clients = {pod["status"]["podIP"]: pod for pod in pods if not pod["metadata"]["name"].startswith("postgres-")}
-    pairs = []
-    for pool in (pod for pod in pods if pod["metadata"]["name"].startswith("postgres-main-pool-")):
-        table = system.kubectl("exec", pool["metadata"]["name"], "--container=pgbouncer", "--", "cat", "/proc/net/tcp")
-        # The kernel prints the address of each peer in hexadecimal, with its lowest byte first.
-        peers = [socket.inet_ntoa(bytes.fromhex(line.split()[2][:8])[::-1]) for line in table.splitlines()[1:]]
-        pairs += [(clients[peer]["spec"]["nodeName"], pool["spec"]["nodeName"]) for peer in peers if peer in clients]
-    expect(pairs and all(own == other for own, other in pairs), f"all {len(pairs)} connections to a pool stay in their zone", pairs)
 
 
 def lose_zone(system: System, node: str, client: Client, meanwhile: Callable[[], None]) -> None:

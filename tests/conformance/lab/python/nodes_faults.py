@@ -1,6 +1,7 @@
 """The lost zone and the restores that the trials on real nodes share."""
 import datetime
 import secrets
+import socket
 import time
 
 import nodes_api
@@ -17,6 +18,19 @@ def expect_no_difference(system):
     """With the kinds named, `diff` fails unless it has read every datastore."""
     report = system.hagen("diff", "--live", "kubernetes,patroni,redis")
     expect("no difference" in report, "`diff --live` finds no difference", report)
+
+
+def expect_same_zone_pools(system):
+    """A client without a timeout would hang on the pool of a lost zone. Each node of the lab is a zone."""
+    pods = [pod for pod in system.objects("pods") if pod["status"]["phase"] == "Running"]
+    clients = {pod["status"]["podIP"]: pod for pod in pods if not pod["metadata"]["name"].startswith("postgres-")}
+    pairs = []
+    for pool in (pod for pod in pods if pod["metadata"]["name"].startswith("postgres-main-pool-")):
+        table = system.kubectl("exec", pool["metadata"]["name"], "--container=pgbouncer", "--", "cat", "/proc/net/tcp")
+        # The kernel prints the address of each peer in hexadecimal, with its lowest byte first.
+        peers = [socket.inet_ntoa(bytes.fromhex(line.split()[2][:8])[::-1]) for line in table.splitlines()[1:]]
+        pairs += [(clients[peer]["spec"]["nodeName"], pool["spec"]["nodeName"]) for peer in peers if peer in clients]
+    expect(pairs and all(own == other for own, other in pairs), f"all {len(pairs)} connections to a pool stay in their zone", pairs)
 
 
 def lose_zone_of_leader(system, writers, compared):

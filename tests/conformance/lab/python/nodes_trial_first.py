@@ -27,6 +27,7 @@ def trial(system):
     survivor = next(node for node in nodes_faults.NODES if node != leader)
     writers = [Writer(system, datastore, survivor) for datastore in ("postgres.main", "redis.sessions")]
     check_policies(system, writers[0].pod)
+    nodes_faults.expect_same_zone_pools(system)
     nodes_faults.run_job(system, "postgres-main-full")
     nodes_faults.run_job(system, "redis-sessions-backup")
     change_parameter(system)
