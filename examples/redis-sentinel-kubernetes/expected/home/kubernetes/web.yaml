@@ -262,6 +262,13 @@ spec:
               app.kubernetes.io/instance: redis-pages
               app.kubernetes.io/name: redis
               app.kubernetes.io/part-of: cache
+      ports:
+        - protocol: TCP
+          port: 6379
+        - protocol: TCP
+          port: 26379
+    # the router of redis.pages
+    - to:
         - podSelector:
             matchLabels:
               app.kubernetes.io/component: router
@@ -271,5 +278,3 @@ spec:
       ports:
         - protocol: TCP
           port: 6379
-        - protocol: TCP
-          port: 26379

@@ -27,6 +27,7 @@ metadata:
 data:
   MAIN_DATABASE: minimal
   MAIN_HOST: postgres-main-pool
+  MAIN_POOL_SIZE: '4'
   MAIN_PORT: '5432'
   MAIN_TIMEOUT_MS: '5000'
   MAIN_USER: minimal
@@ -66,7 +67,7 @@ spec:
         hagen.dev/region: home
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: writable-0
-        hagen.dev/config-checksum: '9f5992fd2d896afbef3b93f6569e5fc0'
+        hagen.dev/config-checksum: b0f2f569e12ee7b46dd204c0268db193
     spec:
       serviceAccountName: api
       automountServiceAccountToken: false

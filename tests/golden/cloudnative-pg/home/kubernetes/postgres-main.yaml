@@ -153,6 +153,10 @@ spec:
       tcp_keepintvl: '5'
       tcp_keepcnt: '3'
       tcp_user_timeout: '15000'
+  # A pool that loses its power closes no connection. This way, a lost zone takes only the pool of its own clients.
+  serviceTemplate:
+    spec:
+      trafficDistribution: PreferSameZone
   template:
     metadata:
       labels: {app.kubernetes.io/part-of: minimal, hagen.dev/region: home}

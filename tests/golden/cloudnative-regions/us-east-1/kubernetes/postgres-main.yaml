@@ -457,6 +457,28 @@ data:
     PERL
     }
 
+    # Whether this region's server may start to take writes although another region has succeeded it.
+    # Patroni starts a crashed primary as a standby, and then promotes it again.
+    is_returning() {
+        [ "$writer" = "$here" ] && find_successor "$here" || return 1
+        [[ ${role[$here]} = silent || (${role[$here]} = standby && ${owner[$here]} = "$here") ]]
+    }
+
+    # Nothing holds back the clients that bypass the pool, so the next round begins as soon as a returning server has started.
+    await_next_round() {
+        local end=$((SECONDS + interval))
+        if ! is_returning; then
+            sleep "$interval" &
+            wait $!
+            return
+        fi
+        while is_returning && [ "$SECONDS" -lt "$end" ]; do
+            sleep 0.2
+            ask_region "$here" "$FENCE_HOST"
+            read_answer "$here"
+        done
+    }
+
     guard_pool() {
         local said='' closed_at=$SECONDS
         serve_metrics &
@@ -480,8 +502,7 @@ data:
                 if [ -e "$state/closed" ] && tell_pool RESUME ENABLE; then rm "$state/closed"; fi
             fi
             write_metrics || say 'cannot write the metrics'
-            sleep "$interval" &
-            wait $!
+            await_next_round
         done
     }
 
@@ -556,6 +577,10 @@ spec:
       tcp_keepintvl: '5'
       tcp_keepcnt: '3'
       tcp_user_timeout: '15000'
+  # A pool that loses its power closes no connection. This way, a lost zone takes only the pool of its own clients.
+  serviceTemplate:
+    spec:
+      trafficDistribution: PreferSameZone
   template:
     metadata:
       labels: {app.kubernetes.io/part-of: shop, hagen.dev/region: us-east-1}

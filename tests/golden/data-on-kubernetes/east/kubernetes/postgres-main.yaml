@@ -84,6 +84,8 @@ spec:
     - name: postgres
       port: 5432
       targetPort: primary
+  # A router that loses its power closes no connection. This way, a lost zone takes only the router of its own clients.
+  trafficDistribution: PreferSameZone
 ---
 # The replicas, for reads that may lag.
 apiVersion: v1
@@ -113,6 +115,8 @@ spec:
     - name: postgres
       port: 5432
       targetPort: replicas
+  # A router that loses its power closes no connection. This way, a lost zone takes only the router of its own clients.
+  trafficDistribution: PreferSameZone
 ---
 # The target of main.east.db.example.com: other regions stream from it and write to it. external-dns creates the DNS record; without external-dns, create it manually.
 apiVersion: v1

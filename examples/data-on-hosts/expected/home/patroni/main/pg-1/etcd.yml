@@ -38,7 +38,8 @@ peer-transport-security:
   trusted-ca-file: /etc/hagen/tls/ca.crt
   client-cert-auth: true
 
-# Prometheus reads /metrics on the client port.
+# Whoever reaches the client port can reconfigure PostgreSQL, so Prometheus has a port that serves only metrics and health.
+listen-metrics-urls: http://10.0.1.11:9379
 metrics: basic
 logger: zap
 log-level: info
