@@ -11,6 +11,19 @@ use crate::path;
 /// The stand-in for an image that the user must build.
 pub(super) const STAND_IN_IMAGE: &str = "registry.example.com/own-image:stand-in";
 
+/// The error for the datastore at `at`, which lists `hosts` but runs in pods.
+pub(super) fn hosts_on_kubernetes(at: &Path, alternative: &str) -> Diagnostic {
+    Diagnostic::error(
+        "BP043",
+        Place::Key(at.key("hosts")),
+        "`hosts` requires `platform: hosts`",
+    )
+    .rests_on(at.key("platform"))
+    .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
+    .fix(format!("set `platform: hosts`, or {alternative}"))
+    .stand_in(at.key("platform"), "hosts")
+}
+
 impl Resolver<'_> {
     pub(super) fn resolve_postgres(&mut self) -> Vec<Postgres> {
         let spec = self.spec;
@@ -102,17 +115,8 @@ impl Resolver<'_> {
     fn check_patroni_pods(&mut self, at: &Path, spec: &raw::Postgres) {
         // This cluster is probably not meant for pods, so the user must not be asked for their images and volumes.
         if !spec.hosts.is_empty() {
-            self.problems.push(
-                Diagnostic::error(
-                    "BP043",
-                    Place::Key(at.key("hosts")),
-                    "`hosts` requires `platform: hosts`",
-                )
-                .rests_on(at.key("platform"))
-                .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
-                .fix("set `platform: hosts`, or `members: 3` instead of the hosts")
-                .stand_in(at.key("platform"), "hosts"),
-            );
+            self.problems
+                .push(hosts_on_kubernetes(at, "`members: 3` instead of the hosts"));
             return;
         }
         let pool = spec.pool.kind == raw::PoolKind::Pgbouncer;

@@ -1,7 +1,7 @@
 //! Redis clusters: enough shards, hosts and images, and nothing that the renderer could not express.
 
 use super::Resolver;
-use super::datastores::{STAND_IN_IMAGE, image_fix};
+use super::datastores::{STAND_IN_IMAGE, hosts_on_kubernetes, image_fix};
 use crate::blueprint::{Redis, names, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
@@ -296,16 +296,7 @@ impl Resolver<'_> {
         }
         self.check_redis_backup_job(at, spec);
         if !spec.hosts.is_empty() {
-            self.problems.push(
-                Diagnostic::error(
-                    "BP043",
-                    Place::Key(at.key("hosts")),
-                    "`hosts` requires `platform: hosts`",
-                )
-                .rests_on(at.key("platform"))
-                .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
-                .fix("set `platform: hosts`, or leave the hosts out"),
-            );
+            self.problems.push(hosts_on_kubernetes(at, "leave the hosts out"));
         }
     }
 

@@ -1,6 +1,7 @@
 //! Repairs a tree so that it matches the schema. References can then be checked in the same run.
 //!
-//! Invalid values are dropped, unless they are misspelled choices. A required value is replaced by a placeholder, and its path is recorded.
+//! Invalid values are dropped, unless they are misspelled choices. A required value is replaced by a placeholder,
+//! and its path is recorded.
 
 use std::collections::HashSet;
 
