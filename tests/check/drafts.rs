@@ -211,3 +211,18 @@ fn a_database_that_needs_a_standby_is_asked_for_the_fields_of_that_standby() {
         .prints("`postgres.main.fence` is missing")
         .lacks("west.example.com");
 }
+
+#[test]
+fn many_services_without_a_pool_size_give_one_short_finding() {
+    let service = |number| format!("  s{number}: {{image: 'example.com/s:1', needs: {{postgres.main: {{}}}}}}\n");
+    let services: String = (0..9).map(service).collect();
+    let shell = Shell::with_blueprint(&format!(
+        "{HEAD}services:\n{services}postgres:\n  main:\n    manager: cloudnative-pg\n    pool: {{mode: session}}\n    \
+         image: ghcr.io/cloudnative-pg/postgresql:17.12\n    storage: {{size: 20Gi}}\n"
+    ));
+    shell
+        .run("check b.yaml")
+        .prints("up to 27 pods")
+        .prints("`s3` lacks it too")
+        .lacks("`s4` lacks it too");
+}

@@ -50,6 +50,9 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Blueprint(find_unknown_connections),
 };
 
+/// The other services that one finding shows. Each takes two lines of the report.
+const MAX_OTHERS: usize = 3;
+
 /// The connections that a way to PostgreSQL has left for the services without `poolSize`.
 struct ConnectionRoom<'a> {
     shares: &'a [Share],
@@ -130,7 +133,7 @@ fn check_room(room: &ConnectionRoom<'_>) -> Option<Diagnostic> {
         ))
         .fix("set `poolSize` here to the number of connections that one pod keeps open, and check again");
     let others = unknown.iter().filter(|share| share.service != largest.service);
-    Some(others.fold(finding, |finding, share| {
+    Some(others.take(MAX_OTHERS).fold(finding, |finding, share| {
         finding.also(need_of(share), format!("`{}` lacks it too", share.service))
     }))
 }
