@@ -125,6 +125,31 @@ fn clients_use_the_pool_of_their_zone_unless_that_would_overload_it() {
 }
 
 #[test]
+fn a_pool_that_starts_or_stops_to_prefer_its_zone_needs_no_review() {
+    for manager in ["patroni", "cloudnative-pg"] {
+        let shell = Shell::with_overlay(WITH_DATABASE, &format!("postgres: {{main: {{manager: {manager}}}}}"));
+        let large = "services: {client: {needs: {postgres.main: {poolSize: 26}}}}";
+        shell.write(
+            "large.yaml",
+            &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{large}\n"),
+        );
+        shell.write(
+            "one.yaml",
+            "apiVersion: hagen.dev/v1\nkind: Overlay\nservices: {client: {replicas: {min: 1}}}\n",
+        );
+        shell.run("render b.yaml o.yaml one.yaml large.yaml -o spread").exits(0);
+        shell.run("render b.yaml o.yaml -o zonal").exits(0);
+
+        for change in ["--against spread", "one.yaml large.yaml --against zonal"] {
+            shell
+                .run(&format!("diff b.yaml o.yaml {change}"))
+                .prints("spread differently")
+                .lacks("no rule for this change");
+        }
+    }
+}
+
+#[test]
 fn direct_clients_use_the_router_of_their_zone_but_never_a_member_by_its_zone() {
     for (consensus, expected) in [("etcd", true), ("kubernetes", false)] {
         let overlay = format!("postgres: {{main: {{consensus: {{kind: {consensus}}}}}}}");

@@ -447,11 +447,26 @@ fn rate_pooler_field(field: &ChangedField<'_>) -> Option<RiskRating> {
             Risk::Outage,
             "the pool sends its clients to other servers",
         )),
-        ["serviceTemplate", "spec", "trafficDistribution"] => Some(addresses::spreads_differently()),
+        ["serviceTemplate", keys @ ..] if sets_only_distribution(field, keys) => Some(addresses::spreads_differently()),
         ["pgbouncer", "poolMode"] => rate_pool_setting(field, "pool_mode"),
         ["pgbouncer", "parameters", name] => rate_pool_setting(field, name),
         _ => None,
     }
+}
+
+/// A map that is added or removed is one change, so `keys` may end anywhere above the field.
+fn sets_only_distribution(field: &ChangedField<'_>, keys: &[&str]) -> bool {
+    let Some(below) = ["spec", "trafficDistribution"].strip_prefix(keys) else {
+        return false;
+    };
+    [field.before, field.after].into_iter().all(|value| {
+        let mut steps = below.iter();
+        value.is_null() || steps.try_fold(value, |map, key| only_entry(map, key)).is_some()
+    })
+}
+
+fn only_entry<'a>(map: &'a Value, key: &str) -> Option<&'a Value> {
+    map.as_object().filter(|entries| entries.len() == 1)?.get(key)
 }
 
 /// Rates a setting as the line of pgbouncer.ini that the operator makes of it.

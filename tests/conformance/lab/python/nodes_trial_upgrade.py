@@ -25,11 +25,15 @@ def operator_starts(system: System) -> str:
     return nodes_operator.sql(system, "SELECT pg_postmaster_start_time()")
 
 
+def pool_pods(system: System) -> str:
+    return system.kubectl("get", "pods", "--selector=cnpg.io/poolerName=postgres-main-pool", "--output=name")
+
+
 def trial(system: System) -> None:
     system.apply_options = SERVER_SIDE
     deploy_sample(system)
     writers = [Writer(system, datastore) for datastore in ("postgres.main", "postgres.ledger", "redis.sessions")]
-    started, since = operator_starts(system), time.monotonic()
+    started, pools, since = operator_starts(system), pool_pods(system), time.monotonic()
 
     expect("hagen upgrade" in system.hagen("render", "-o", "out", status=1), "`render` asks for the upgrade")
     system.hagen("upgrade")
@@ -45,4 +49,7 @@ def trial(system: System) -> None:
         ok(f"{writer.datastore} took no write for {writer.longest_gap(since):.1f} s")
         writer.expect_no_loss()
     expect(operator_starts(system) == started, "the primary under CloudNativePG has not restarted")
+    expect(pools and pool_pods(system) == pools, "neither has its pool")
+    distribution = system.kubectl("get", "service/postgres-main-pool", "--output=jsonpath={.spec.trafficDistribution}")
+    expect(distribution.strip() == "PreferSameZone", "the operator has changed the pool's Service", distribution)
     nodes_faults.expect_no_difference(system)
