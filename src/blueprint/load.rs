@@ -90,6 +90,8 @@ pub struct Loaded {
     pub problems: Vec<Diagnostic>,
     /// The required fields that only the tree has, after [`Files::with_former_defaults`].
     pub(crate) assumed: Vec<FormerDefault>,
+    /// The places at which the user's intent is unknown, after [`Files::with_stand_ins`].
+    pub(crate) unclear: Vec<Path>,
 }
 
 impl Loaded {
@@ -266,7 +268,8 @@ impl Files {
         self
     }
 
-    /// Reads the files as if the user had added the fields that the errors ask for, in so many `rounds`.
+    /// Reads the files as if the user had corrected the errors of form, and had added the fields that the other errors
+    /// ask for, in so many `rounds`.
     #[must_use]
     pub(crate) const fn with_stand_ins(mut self, rounds: usize) -> Self {
         self.completion = Completion::StandIns { rounds };
@@ -361,6 +364,10 @@ impl Files {
         };
         let mut blueprint = None;
         let mut assumed = Vec::new();
+        let mut unclear = Vec::new();
+        if matches!(self.completion, Completion::StandIns { .. }) && problems.is_empty() {
+            unclear = assumed::repair_form(&mut document);
+        }
         if let Some(problem) = check_section_sizes(&document.root) {
             problems.push(problem);
         } else if !self.unreadable && base < self.bases.len() && !limit::is_exceeded(&problems) {
@@ -415,6 +422,7 @@ impl Files {
             blueprint,
             problems,
             assumed,
+            unclear,
         }
     }
 

@@ -131,7 +131,7 @@ fn a_missing_field_hides_no_error_and_gets_no_value_from_fix() {
         .run("check draft.yaml --fix")
         .prints("error[BP760]")
         .prints("error[BK025]")
-        .prints("the rules ran as if each missing field had");
+        .prints("the rules ran as if you had followed the first advice");
     assert_eq!(shell.read("draft.yaml"), draft);
 }
 
@@ -201,6 +201,7 @@ fn a_database_that_needs_a_standby_is_asked_for_the_fields_of_that_standby() {
     let regions = "regions: {home: {role: primary, zones: [a, b, c]}, west: {role: secondary, zones: [d, e, f]}}";
     let shell = Shell::with_blueprint(&format!(
         "apiVersion: hagen.dev/v1\nkind: Blueprint\nmetadata: {{name: desk}}\n{regions}\n\
+         objectives: {{rto: 4h, rpo: 1h}}\n\
          services: {{web: {{image: 'example.com/web:1', needs: {{postgres.main: {{}}}}}}}}\n\
          postgres: {{main: {{manager: cloudnative-pg, storage: {{size: 50Gi}}}}}}\n"
     ));
@@ -209,6 +210,8 @@ fn a_database_that_needs_a_standby_is_asked_for_the_fields_of_that_standby() {
         .prints("error[BP135]")
         .prints("`postgres.main.tls` is missing")
         .prints("`postgres.main.fence` is missing")
+        .prints("error[BP710]")
+        .prints("no contact is responsible for a region failover")
         .lacks("west.example.com");
 }
 
@@ -225,4 +228,53 @@ fn many_services_without_a_pool_size_give_one_short_finding() {
         .prints("up to 27 pods")
         .prints("`s3` lacks it too")
         .lacks("`s4` lacks it too");
+}
+
+/// A database without a backup, which only a rule can find, beside this service.
+fn draft_with_service(fields: &str) -> Shell {
+    Shell::with_blueprint(&format!(
+        "{HEAD}objectives: {{rpo: 1h}}\nservices: {{web: {{image: 'example.com/web:1', {fields}}}}}\n\
+         postgres: {{main: {{manager: cloudnative-pg, storage: {{size: 50Gi}}}}}}\n"
+    ))
+}
+
+#[test]
+fn a_misspelling_hides_no_error() {
+    draft_with_service("prot: 8080")
+        .run("check b.yaml")
+        .prints("`services.web.prot` is not a field")
+        .prints("add `backup: {full: ")
+        .lacks("the next run may find more");
+}
+
+#[test]
+fn an_invalid_value_hides_only_the_errors_of_its_own_item() {
+    draft_with_service("command: bundle exec puma")
+        .run("check b.yaml")
+        .prints("must be a list")
+        .prints("add `backup: {full: ")
+        .prints("the next run may find more");
+
+    let shell = draft_with_service("port: 8080");
+    shell.write(
+        "own.yaml",
+        "apiVersion: hagen.dev/v1\nkind: Overlay\npostgres: {main: {backup: daily}}\n",
+    );
+    shell
+        .run("check b.yaml own.yaml")
+        .prints("must be a map")
+        .lacks("add `backup: {full: ");
+}
+
+#[test]
+fn a_destination_without_a_region_hides_no_error() {
+    let shell = draft_with_service("port: 8080");
+    shell.write(
+        "own.yaml",
+        "apiVersion: hagen.dev/v1\nkind: Overlay\nbackup: {store: {kind: s3, bucket: desk-backups}}\n",
+    );
+    shell
+        .run("check b.yaml own.yaml")
+        .prints("error[BP070]")
+        .prints("add `backup: {full: ");
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::deserialize_and_resolve;
-use crate::blueprint::Blueprint;
+use crate::blueprint::{Blueprint, validate};
 use crate::diagnostics::{Diagnostic, FormerDefault};
 use crate::document::fields::insert_field;
 use crate::document::merge::Merge;
@@ -44,6 +44,17 @@ fn assume_former_defaults(root: &mut Node, problems: &[Diagnostic], assumed: &mu
     add_fields(root, missing.iter().map(|former| (&former.path, &former.value)));
     assumed.extend(missing);
     true
+}
+
+/// Gives the tree a valid form if it can, and returns the places at which that takes more than correcting a spelling.
+pub(super) fn repair_form(document: &mut Document) -> Vec<Path> {
+    let (_, repaired) = validate::validate(&document.root);
+    // The repair leaves some errors, such as an invalid name or an empty list.
+    let Some(root) = repaired.root.filter(|root| validate::validate(root).0.is_empty()) else {
+        return Vec::new();
+    };
+    document.root = root;
+    [repaired.stand_ins, repaired.dropped, repaired.unknown].concat()
 }
 
 /// Resolves a tree of valid form, after giving it the stand-ins of its errors so many times.

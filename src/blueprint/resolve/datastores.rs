@@ -658,7 +658,8 @@ impl Resolver<'_> {
                             Place::Key(at.key(field)),
                             format!("destination `{name}` has no `{field}`"),
                         )
-                        .fix(format!("add something like `{field}: {example}`")),
+                        .fix(format!("add something like `{field}: {example}`"))
+                        .stand_in(at.key(field), *example),
                     );
                 }
             }

@@ -1,11 +1,10 @@
 //! Checks that services in every region can reach their dependencies. A service without an address starts, then fails
 //! on its first call.
 
-use serde_json::{Value, json};
-
 use super::Resolver;
 use crate::blueprint::{Need, NeedTarget, Region, Service, names, raw, strategy};
 use crate::diagnostics::{Diagnostic, Place};
+use crate::document::Path;
 use crate::path;
 
 impl Resolver<'_> {
@@ -106,8 +105,7 @@ impl Resolver<'_> {
         };
         let mut problem = Diagnostic::error("BP135", place, title).because(because).fix(fix);
         if !is_migrating && cluster.is_some_and(|cluster| cluster.cross_region.is_none()) {
-            let standby = stand_in_standby(&need.name, primary, &names);
-            problem = problem.stand_in(store.key("crossRegion"), standby);
+            problem = with_standby(problem, &store.key("crossRegion"), &need.name, primary, &names);
         }
         problem.rests_on = ["crossRegion", "regions", "manager", "platform"]
             .map(|field| store.key(field))
@@ -169,9 +167,15 @@ fn quote_names(names: &[&str]) -> String {
         .join(", ")
 }
 
-/// The `crossRegion` that BP135 advises, with which one run can also ask for `tls` and `fence`.
-fn stand_in_standby(cluster: &str, primary: &str, others: &[&str]) -> Value {
-    let regions = std::iter::once(&primary).chain(others);
-    let endpoints = regions.map(|region| (*region, format!("{cluster}.{region}.example.com")));
-    json!({"to": others, "endpoints": Value::from_iter(endpoints)})
+/// Gives BP135 the `crossRegion` that it advises, with which one run can also ask for what a standby needs.
+///
+/// Each value is a stand-in by itself, because no finding about a stand-in is shown. Findings that follow from having
+/// any `crossRegion` hold whatever addresses the user writes.
+fn with_standby(problem: Diagnostic, cross_region: &Path, cluster: &str, primary: &str, others: &[&str]) -> Diagnostic {
+    let mut problem = problem.stand_in(cross_region.key("to"), others);
+    for region in std::iter::once(&primary).chain(others) {
+        let endpoint = cross_region.key("endpoints").key(region);
+        problem = problem.stand_in(endpoint, format!("{cluster}.{region}.example.com"));
+    }
+    problem
 }

@@ -1,14 +1,16 @@
-//! Lets one run of `hagen check` report all errors of a blueprint that lacks required fields.
+//! Lets one run of `hagen check` report all errors of a blueprint that lacks required fields, or has errors of form.
 //!
-//! The rules need a complete blueprint. So they run on a copy in which each missing field has a stand-in.
+//! The rules need a valid blueprint. So they run on a copy in which each missing field has a stand-in, each misspelling
+//! is corrected, and each other invalid value is left out.
 
 use std::collections::{BTreeSet, HashSet};
 
 use super::checked::BlueprintRun;
-use crate::blueprint::load;
+use crate::blueprint::ItemRef;
+use crate::blueprint::load::{self, Loaded};
 use crate::cli::output::Console;
 use crate::diagnostics::{Diagnostic, Level, Place};
-use crate::document::Path;
+use crate::document::{Path, Step};
 
 /// Adds the errors that missing fields hide. `check_completed` checks the blueprint after so many rounds of stand-ins.
 ///
@@ -27,24 +29,31 @@ pub(super) fn add_hidden_errors(
         }
     }
 
-    let mut filled = BTreeSet::new();
+    let mut missing = missing_fields(runs);
+    if missing.is_empty() && are_valid(runs) {
+        return;
+    }
     let mut has_added = false;
-    let mut have_rules_run = are_valid(runs);
+    let mut have_rules_run = false;
+    let mut is_unclear = false;
     for rounds in 1.. {
-        let missing = missing_fields(runs);
-        if missing == filled {
-            break;
-        }
         let completed = check_completed(rounds);
         have_rules_run = !completed.is_empty() && are_valid(&completed);
+        is_unclear = completed.iter().any(|run| !run.loaded.unclear.is_empty());
+        let mut further = missing_fields(&completed);
         has_added |= add_further_errors(runs, completed, &missing);
-        filled = missing;
+        if further.is_subset(&missing) {
+            break;
+        }
+        missing.append(&mut further);
     }
 
     if !have_rules_run {
         output.note("the rules for risks need a valid blueprint, so the next run may find more");
+    } else if is_unclear {
+        output.note("the rules for risks left out whatever has an invalid value, so the next run may find more");
     } else if has_added {
-        output.note("the rules ran as if each missing field had the first value that its error advises");
+        output.note("the rules ran as if you had followed the first advice of each error");
     }
 }
 
@@ -77,7 +86,13 @@ fn add_further_errors(runs: &mut [BlueprintRun], completed: Vec<BlueprintRun>, m
 
     let mut has_added = false;
     for (run, completed) in runs.iter_mut().zip(completed) {
-        for finding in completed.findings.into_iter().filter(is_further_error) {
+        let is_certain = |finding: &Diagnostic| is_certain(finding, &completed.loaded);
+        for finding in completed
+            .findings
+            .into_iter()
+            .filter(is_further_error)
+            .filter(is_certain)
+        {
             // `--fix` must not write a value that follows from a stand-in.
             run.findings.push(Diagnostic { edit: None, ..finding });
             has_added = true;
@@ -85,6 +100,29 @@ fn add_further_errors(runs: &mut [BlueprintRun], completed: Vec<BlueprintRun>, m
         load::sort(&run.loaded.document, &mut run.findings);
     }
     has_added
+}
+
+/// Whether a finding holds whatever the user meant by the invalid values. Such a value casts doubt on its whole item,
+/// such as `postgres.main`, and outside an item on everything.
+fn is_certain(finding: &Diagnostic, completed: &Loaded) -> bool {
+    if completed.unclear.is_empty() {
+        return true;
+    }
+    // A value that was left out can itself be the reason why the blueprint does not resolve.
+    if completed.blueprint.is_none() && finding.stand_ins.is_empty() {
+        return false;
+    }
+    let items: Option<BTreeSet<Path>> = completed.unclear.iter().map(item_of).collect();
+    items.is_some_and(|items| !concerns_any(finding, &items))
+}
+
+fn item_of(path: &Path) -> Option<Path> {
+    let [Step::Key(section), Step::Key(name), ..] = path.steps() else {
+        return None;
+    };
+    let item = ItemRef::in_section(section, name)?;
+    // The settings of a platform apply to all items on it.
+    (!matches!(item, ItemRef::Platform(_))).then(|| Path::root().key(section).key(name))
 }
 
 fn fault_of(finding: &Diagnostic) -> (String, Place) {
