@@ -1,10 +1,10 @@
 //! The field `postgres.NAME.fence`, and the names that the fence's parts share.
 
-use super::{Blueprint, Postgres, Region, raw};
+use super::{Blueprint, Postgres, Region, names, raw};
 
 /// The container that watches, and the name of its port.
 pub(crate) const SIDECAR: &str = "fence";
-/// The init container of the pool.
+/// The init container of the pool. The name of a client's gate begins with it.
 pub(crate) const GATE: &str = "fence-gate";
 pub(crate) const METRICS_PORT: u16 = 9189;
 /// The number of the fence's own pods, if there is no pool. One of them survives the loss of a zone.
@@ -31,6 +31,27 @@ impl Postgres {
         } else {
             OWN_PODS
         }
+    }
+
+    /// The init container of a client that connects without the pool.
+    pub(crate) fn client_gate(&self) -> String {
+        format!("{GATE}-{}", self.name)
+    }
+
+    /// The Service of a region's leader.
+    pub(crate) fn leader_service(&self) -> String {
+        if self.uses_patroni() {
+            self.object()
+        } else {
+            self.writer_service()
+        }
+    }
+
+    /// The Secret with the certificates of all regions, and their authority. Without one, CloudNativePG gives each
+    /// region an authority of its own.
+    pub(crate) fn tls_secret(&self) -> Option<String> {
+        let written = self.spec.tls()?.secret.as_ref().map(ToString::to_string);
+        written.or_else(|| self.uses_patroni().then(|| names::postgres_tls(&self.name)))
     }
 
     /// Why the cluster cannot have a fence, and what to do instead.

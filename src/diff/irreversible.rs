@@ -97,9 +97,10 @@ pub(super) fn is_routine(change: &Change) -> bool {
 /// Whether the change is to a container that has PostgreSQL's image only for its programs. Such a container keeps no
 /// data, and the upgrade of the database has its own rating.
 fn is_database_tool(change: &Change) -> bool {
-    [fence::SIDECAR, fence::GATE, "test-restore"]
-        .iter()
-        .any(|name| change.at.ends_with(&format!("[{name}].image")))
+    let Some((_, container)) = change.at.strip_suffix("].image").and_then(|at| at.rsplit_once('[')) else {
+        return false;
+    };
+    [fence::SIDECAR, "test-restore"].contains(&container) || container.starts_with(fence::GATE)
 }
 
 /// A tag with one number, such as `api:41`, is a version only for a store.

@@ -1,7 +1,7 @@
 //! The call graph of the services.
 
 use crate::blueprint::raw::block::KeptPart;
-use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, Service, raw};
+use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Postgres, Region, Service, raw};
 
 /// A service's needs, plus those fallbacks that are not needs already.
 pub(crate) fn needs_with_fallbacks(service: &Service) -> Vec<Need> {
@@ -96,6 +96,24 @@ fn sets_client_limit(service: &Service, need: &Need) -> bool {
 pub(crate) fn through_pool(blueprint: &Blueprint, need: &Need) -> bool {
     let pooled = blueprint.postgres(&need.name).is_some_and(Postgres::has_pool);
     pooled && need.spec.via != Some(raw::Via::Direct)
+}
+
+/// The fenced databases whose gate a service's pods must pass, because the pool's gate does not hold them back.
+///
+/// A region that gets its power back starts its old primary and its clients at once, and the fence can close that
+/// primary only after it has started. The clients of a standby region do not start with it, so they need no gate.
+pub(crate) fn gated_databases<'a>(blueprint: &'a Blueprint, region: &Region, service: &Service) -> Vec<&'a Postgres> {
+    let is_guarded = |cluster: &&Postgres| blueprint.has_fence(cluster) && cluster.primary_region == region.name;
+    // hagen does not write the pods of an adopted service.
+    if service.spec.adopted.is_some() || !blueprint.postgres.iter().any(|cluster| is_guarded(&cluster)) {
+        return Vec::new();
+    }
+    needs_with_fallbacks(service)
+        .iter()
+        .filter(|need| need.target == NeedTarget::Postgres && !through_pool(blueprint, need))
+        .filter_map(|need| blueprint.postgres(&need.name))
+        .filter(is_guarded)
+        .collect()
 }
 
 /// The services that are rendered.

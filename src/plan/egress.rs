@@ -7,13 +7,20 @@ use super::calls;
 use super::component::{Flow, Peer, flow};
 use crate::blueprint::identity::IamRoleArn;
 use crate::blueprint::raw::{self, DestinationKind, ObjectStorageKind};
-use crate::blueprint::{Blueprint, NeedTarget, Service, names};
+use crate::blueprint::{Blueprint, NeedTarget, Postgres, Region, Service, names};
 
 const HTTPS: u16 = 443;
 
 /// The connection to the Kubernetes API. Its Service listens on 443, and the server behind it on 443 or 6443.
 pub(crate) fn to_api_server() -> Flow {
     flow([Peer::Hosts(vec!["kubernetes.default.svc".to_owned()])], &[HTTPS, 6443])
+}
+
+/// The questions of a region's fence to the other regions.
+pub(crate) fn to_witnesses(blueprint: &Blueprint, region: &Region, cluster: &Postgres) -> Option<Flow> {
+    let witnesses = blueprint.fence_witnesses(cluster, region);
+    let hosts: Vec<String> = witnesses.into_iter().map(|(_, host)| host).collect();
+    (!hosts.is_empty()).then(|| flow([Peer::Hosts(hosts)], &[cluster.spec.ports.postgres]))
 }
 
 /// The connection to a cloud's API. A private endpoint gives its usual name a private address, unknown to the

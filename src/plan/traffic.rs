@@ -2,7 +2,7 @@
 
 pub(super) use super::component::flow;
 use super::component::{Flow, Kind, Peer, Traffic};
-use super::egress::{to_api_server, to_pushgateway, to_stores};
+use super::egress::{to_api_server, to_pushgateway, to_stores, to_witnesses};
 use super::ports::ETCD_METRICS;
 use super::{calls, edge};
 use crate::blueprint::raw::Ingress;
@@ -245,11 +245,8 @@ impl PostgresTraffic<'_> {
         build_traffic(vec![self.scrape_flow(&[fence::METRICS_PORT])], outbound)
     }
 
-    /// The questions of the fence.
     pub(super) fn to_witnesses(&self) -> Option<Flow> {
-        let witnesses = self.blueprint.fence_witnesses(self.cluster, self.region);
-        let hosts: Vec<String> = witnesses.into_iter().map(|(_, host)| host).collect();
-        (!hosts.is_empty()).then(|| flow([Peer::Hosts(hosts)], &[self.cluster.spec.ports.postgres]))
+        to_witnesses(self.blueprint, self.region, self.cluster)
     }
 
     pub(crate) fn job_traffic(&self) -> Traffic {

@@ -18,7 +18,6 @@ mod docs;
 pub(crate) mod epoch;
 mod expected;
 mod exports;
-mod fence;
 mod gitops;
 mod hcl;
 mod images;

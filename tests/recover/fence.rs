@@ -3,6 +3,7 @@
 use crate::support::Shell;
 
 const OVERLAY: &str = "apiVersion: hagen.dev/v1\nkind: Overlay\npostgres: {main: {fence: true}}\n";
+const CLIENT_GATE: &str = "name: fence-gate-main";
 
 #[test]
 fn the_survivor_still_answers_the_lost_region_and_asks_only_the_new_one() {
@@ -53,6 +54,24 @@ fn without_a_pool_the_fence_has_its_own_pods_which_stop_with_a_lost_region() {
         assert!(pods("out/east").contains("replicas: 2") && pods("out/east").contains("\n    west main."));
         assert!(pods("dr/serving/west").contains("\n    south main."));
         assert!(pods("dr/alone/east").contains("replicas: 0"));
+
+        let service = |tree: &str| shell.read(&format!("{tree}/kubernetes/shop.yaml"));
+        assert!(service("out/east").contains(CLIENT_GATE) && service("dr/serving/west").contains(CLIENT_GATE));
+        assert!(!service("out/west").contains(CLIENT_GATE));
+    }
+}
+
+#[test]
+fn only_the_clients_that_bypass_the_pool_have_a_gate_and_may_ask_the_other_region() {
+    let shell = Shell::with_blueprint(include_str!("../conformance/blueprints/own/cloudnative-pg.yaml"));
+    let report = "{image: 'example.com/report:1', schedule: '0 3 * * *', needs: {postgres.main: {via: direct}}}";
+    shell.write("own.yaml", &format!("{OVERLAY}services: {{report: {report}}}\n"));
+    shell.run("render b.yaml own.yaml -o out").exits(0);
+
+    for (name, is_direct) in [("report", true), ("shop", false)] {
+        let objects = shell.read(&format!("out/east/kubernetes/{name}.yaml"));
+        assert_eq!(objects.contains(CLIENT_GATE), is_direct, "{objects}");
+        assert_eq!(objects.contains("the fence of postgres.main"), is_direct, "{objects}");
     }
 }
 
@@ -62,4 +81,24 @@ fn a_cluster_on_hosts_is_told_that_it_gets_no_fence() {
     shell.write("own.yaml", OVERLAY);
     shell.run("validate b.yaml").exits(0);
     shell.run("validate b.yaml own.yaml").exits(1);
+}
+
+#[test]
+fn a_gate_keeps_the_qos_class_of_its_pod() {
+    let shell = Shell::with_blueprint(include_str!("../conformance/blueprints/own/cloudnative-pg.yaml"));
+    let amounts = "{cpu: '2', memory: 1Gi}";
+    let shop =
+        format!("{{needs: {{postgres.main: {{via: direct}}}}, resources: {{requests: {amounts}, limits: {amounts}}}}}");
+    shell.write("own.yaml", &format!("{OVERLAY}services: {{shop: {shop}}}\n"));
+    shell.run("render b.yaml own.yaml -o out").exits(0);
+
+    let objects = shell.read("out/east/kubernetes/shop.yaml");
+    let deployment = objects
+        .split("\n---\n")
+        .find(|object| object.contains("\nkind: Deployment\n"));
+    let deployment: serde_json::Value = serde_yaml::from_str(deployment.unwrap()).unwrap();
+    let pod = &deployment["spec"]["template"]["spec"];
+    let gate = &pod["initContainers"][0]["resources"];
+    assert_eq!(gate, &pod["containers"][0]["resources"]);
+    assert_eq!(gate["requests"], gate["limits"]);
 }

@@ -224,7 +224,7 @@ pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
             quorum: site.merged.has_failover_quorum(),
         }),
         pg_hba,
-        certificate: tls_secret(spec),
+        certificate: cluster.tls_secret(),
         archiver,
         bootstrap: bootstrap_spec(site, restored.is_some()),
         replica: spec.cross_region.as_ref().map(|cross| Replica {
@@ -248,10 +248,6 @@ pub(super) fn has_server_settings(site: &CnpgSite<'_>) -> bool {
     let spec = &site.cluster.spec;
     let is_synchronous = spec.replication().is_synchronous() && !site.merged.keeps_replication();
     is_synchronous || spec.tls().is_some() || !postgres_parameters(site).is_empty()
-}
-
-pub(super) fn tls_secret(spec: &raw::Postgres) -> Option<String> {
-    Some(spec.tls()?.secret.as_ref()?.to_string())
 }
 
 /// The data source of a Cluster without volumes. The operator ignores it after the first start.
@@ -342,7 +338,7 @@ pub(super) fn restore_source(site: &CnpgSite<'_>, server: &str) -> Value {
 /// Every region that holds the cluster, by name, so that a change of roles changes nothing here.
 fn external_clusters(site: &CnpgSite<'_>) -> Vec<Value> {
     let cluster = site.cluster;
-    let authority = tls_secret(&cluster.spec);
+    let authority = cluster.tls_secret();
     let login = &cluster.credentials.replication;
     let endpoints = cluster.spec.cross_region.iter().flat_map(|cross| &cross.endpoints);
     let holds = |name: &str| {

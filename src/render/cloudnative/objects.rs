@@ -12,8 +12,8 @@ use crate::blueprint::raw::cluster_spec::KeptGroup;
 use crate::blueprint::units::Duration;
 use crate::path;
 use crate::plan::Kind;
-use crate::render::fence::{FenceObjects, GuardedDatabase, GuardedPool};
 use crate::render::kubernetes::common::{self, ObjectLabels};
+use crate::render::kubernetes::fence::{FenceObjects, GuardedDatabase, GuardedPool};
 use crate::render::kubernetes::{flows, stores};
 use crate::render::patroni::versions::prepared_statements;
 use crate::render::{ArtifactKind, Jobs};
@@ -117,8 +117,6 @@ fn guarded_database<'a>(site: &CnpgSite<'a>) -> GuardedDatabase<'a> {
         blueprint: site.blueprint,
         cluster: site.cluster,
         region: site.region,
-        leader: site.cluster.writer_service(),
-        authority: cluster::tls_secret(&site.cluster.spec),
         pool: site.cluster.has_pool().then_some(GuardedPool {
             writer: &site.region.name,
             // The operator adds this volume to the pods.

@@ -176,7 +176,10 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
         synchronous: spec.replication().is_synchronous(),
         strict: spec.replication() == Replication::SynchronousStrict,
         quorum: site.merged.has_failover_quorum(),
-        certificate: cluster::tls_secret(spec).or_else(|| written_certificate.map(str::to_owned)),
+        certificate: site
+            .cluster
+            .tls_secret()
+            .or_else(|| written_certificate.map(str::to_owned)),
         login: cluster.credentials.application.secret.to_string(),
         backup: spec
             .backup

@@ -5,6 +5,7 @@
 //! one for what the mesh shares. Files that no service can be named after begin with a digit.
 
 pub(crate) mod common;
+pub(crate) mod fence;
 pub(crate) mod flows;
 pub(crate) mod stores;
 pub(crate) mod test_restore;
@@ -18,6 +19,7 @@ mod dns;
 mod edge;
 mod epoch_policy;
 mod file;
+mod gates;
 mod job;
 mod mesh;
 mod mounts;

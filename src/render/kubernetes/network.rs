@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::common;
 use super::flows::{egress_peers, policy_peers};
 use super::traffic::{HBONE, NetworkRule, wire_ports};
-use super::{dns, edge, mesh, workload};
+use super::{dns, edge, gates, mesh, workload};
 use crate::blueprint::{Blueprint, ItemRef, NeedTarget, Region};
 use crate::document::url::UrlParts;
 use crate::plan::connections::ServiceClient;
@@ -41,6 +41,7 @@ pub(super) fn service_policy(
         });
     }
     let mut egress = egress_rules(blueprint, client);
+    egress.extend(gates::egress_rules(blueprint, region, client.service));
     if client.service.calls_api_server(region) {
         // Under Cilium no peer matches an API server that runs on nodes (F-K8-21).
         let why = "the API server, whose token is mounted: limited by port only".to_owned();

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::block_pod::PodMerge;
 use super::common::{self, ObjectIdentity, ObjectLabels, pre_stop};
 use super::connections::{ConnectionSettings, build_settings, secret_entry};
-use super::{mesh, mounts};
+use super::{gates, mesh, mounts};
 use crate::blueprint::raw::block::{KeptPart, PROBES};
 use crate::blueprint::service::{LIVENESS, PROBE_TIMEOUT, ProbeDefault, READINESS, STARTUP};
 use crate::blueprint::units::Duration;
@@ -31,6 +31,7 @@ pub(super) struct DeploymentContext {
     tolerations: Value,
     pod_security: Value,
     container_security: Value,
+    init_containers: Vec<Value>,
     image: String,
     command: Vec<raw::Verbatim>,
     args: Vec<raw::Verbatim>,
@@ -77,7 +78,12 @@ pub(super) fn deployment_context(
     let spec = &service.spec;
     let identity = ObjectIdentity::service(&service.name);
     let replicas = service.replicas(region).0;
-    let (mounts, volumes) = mounts::mounts_and_volumes(service, settings);
+    let (mounts, mut volumes) = mounts::mounts_and_volumes(service, settings);
+    let mut init_containers = Vec::new();
+    for gate in gates::client_gates(blueprint, region, service) {
+        init_containers.push(gate.container);
+        volumes.extend(gate.volumes);
+    }
     let resources = &spec.resources;
     let mut limits = Map::new();
     let keeps_limits = service.block.is_some() && service.keeps(KeptPart::Resources);
@@ -117,6 +123,7 @@ pub(super) fn deployment_context(
         tolerations: common::node_loss_tolerations(service.toleration),
         pod_security,
         container_security,
+        init_containers,
         image: blueprint.required_image_in(region, spec.image.as_ref()),
         command: spec.command.clone(),
         args: spec.args.clone(),
@@ -231,6 +238,7 @@ impl DeploymentContext {
             "imagePullSecrets": self.pull_secrets,
             "terminationGracePeriodSeconds": self.grace,
             "securityContext": self.pod_security,
+            "initContainers": self.init_containers,
             "containers": [container],
             "volumes": self.volumes,
         });

@@ -8,8 +8,8 @@ use crate::blueprint::units::Duration;
 use crate::blueprint::{ItemRef, PostgresRole, fence, names, raw};
 use crate::plan::calls;
 use crate::render::Jobs;
-use crate::render::fence::{FenceObjects, GuardedDatabase, GuardedPool};
 use crate::render::kubernetes::common;
+use crate::render::kubernetes::fence::{FenceObjects, GuardedDatabase, GuardedPool};
 use crate::render::kubernetes::stores;
 use crate::render::patroni::{dcs, versions};
 
@@ -153,8 +153,6 @@ pub(super) fn guarded_database<'a>(site: &PatroniPodSite<'a>) -> GuardedDatabase
         blueprint: site.blueprint,
         cluster: site.cluster,
         region: site.region,
-        leader: site.object.clone(),
-        authority: site.tls_secret(),
         pool: site.cluster.has_pool().then_some(GuardedPool {
             writer: &site.cluster.primary_region,
             socket: ("tmp", ""),

@@ -139,12 +139,7 @@ impl<'a> PatroniPodSite<'a> {
 
     /// The Secret with certificates, where there is encryption.
     pub(super) fn tls_secret(&self) -> Option<String> {
-        let tls = self.cluster.spec.tls()?;
-        Some(
-            tls.secret
-                .as_ref()
-                .map_or_else(|| names::postgres_tls(&self.cluster.name), ToString::to_string),
-        )
+        self.cluster.tls_secret()
     }
 
     /// The mount point of the certificates, if the cluster uses TLS.

@@ -446,7 +446,7 @@ class Kubelet:
                 lines.append(f"mount -o remount,bind,ro .{target}")
         if not container["securityContext"]["readOnlyRootFilesystem"]:
             raise Failure(f"{pod['metadata']['name']}: its root can be written to")
-        user = pod["spec"]["securityContext"]["runAsUser"]
+        user = container["securityContext"].get("runAsUser") or pod["spec"]["securityContext"]["runAsUser"]
         lines += [f"mount -o remount,ro {root}", f"exec chroot --userspec={user}:{user} --groups=999 {root} \"$@\""]
         return "\n".join(lines)
 

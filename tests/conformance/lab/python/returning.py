@@ -6,7 +6,7 @@ import team
 from on_call import expect
 from patroni_pods import Writer
 from postgres import ok, wait
-from regions import PATIENCE, POSTGRES
+from regions import PATIENCE, POSTGRES, SYSTEM
 
 PATRONI = "postgres: {main: {fence: true}}\n"
 OPERATOR = f"""{PATRONI}strategy: pilot-light
@@ -16,6 +16,7 @@ operations: {{gitops: {team.GITOPS}}}
 UNPOOLED = """postgres: {main: {fence: true, pool: {kind: none, mode: null, size: null, replicas: null}, crossRegion: {poolEndpoints: null}}}
 services: {shop: {needs: {postgres.main: {via: null}}}}
 """
+CLIENT_GATE = "fence-gate-main"
 # Seconds for which a client keeps trying beside the old primary.
 TRYING = 60
 
@@ -80,19 +81,54 @@ def power_returns(me):
     expect(all(at < me.cut for at in lost), f"west lacks {len(lost)} of {count + len(me.writer.rows)} acknowledged rows, and none from after the cut", lost)
 
 
+def start_client_gate(region):
+    """Runs the gate in a pod of the service, whose own container the lab only simulates. Returns its process and its log."""
+    def gated_pod():
+        pods = region.api.items(f"/api/v1/namespaces/{SYSTEM}/pods")
+        return next((pod for pod in pods if "podIP" in pod["status"] and pod["spec"].get("initContainers", [{}])[0].get("name") == CLIENT_GATE), None)
+    wait(f"{region.name} has a pod with the gate", PATIENCE, gated_pod)
+    pod = gated_pod()
+    region.kubelet.start(SYSTEM, pod["metadata"]["name"], CLIENT_GATE)
+    key = region.kubelet.key(pod, CLIENT_GATE)
+    return region.kubelet.processes[key][0], region.kubelet.scratch / f"{key}.log"
+
+
+def client_starts_in(region):
+    gate, log = start_client_gate(region)
+    began = time.monotonic()
+    expect(gate.wait(PATIENCE) == 0 and "open: " in log.read_text(), f"the gate lets a client start in {region.name}", log.read_text())
+    ok(f"that took {time.monotonic() - began:.1f} s")
+
+
+def client_starts_in_east(me):
+    client_starts_in(me.east)
+
+
+def client_starts_in_west(me):
+    client_starts_in(me.west)
+
+
 def power_returns_without_pool(me):
-    """Nothing holds the client back, so it races the fence's own pods."""
-    restarted = restore_power(me)
+    """The service's pod starts with the region, before the old primary. Its own container would start when its gate ends."""
+    # This client was in the region, and has lost its power too.
+    me.local.done.set()
+    me.lab.store.thaw()
+    me.east.power_on()
+    gate, log = start_client_gate(me.east)
     record = "SELECT shobj_description(oid, 'pg_database') FROM pg_database"
     wait("east records the fence", PATIENCE, lambda: " fenced" in me.east.sql(record))
+
     # The fence ends the open sessions half a second after its record.
-    since = time.monotonic() + 2
+    time.sleep(2)
+    outsider = Writer("outsider", me.local.login, keep=True)
+    me.lab.stack.callback(outsider.done.set)
+    outsider.start()
+    since = time.monotonic()
     time.sleep(TRYING)
-    late = [at for writer in (restarted, me.local) for at, _ in writer.rows if at > since]
-    expect(not late and restarted.refused[-1][0] > since, "east then refuses every row", late)
+    said = log.read_text()
+    expect(gate.poll() is None and "held: west takes writes" in said and "fenced: " in said, "the gate holds the client before and after PostgreSQL starts", said)
+    expect(outsider.refused and not outsider.rows, "east refuses a client without a gate too", outsider.rows)
     expect(any(at > since for at, _ in me.writer.rows), "west still takes rows", me.writer.refused[-3:])
-    times = [at for at, _ in restarted.rows]
-    ok(f"before that, east acknowledged {len(times)} rows in {max(times, default=0) - min(times, default=0):.1f} s")
 
 
 def backups_resume(me):

@@ -140,10 +140,11 @@ data:
   fence.sh: |
     #!/usr/bin/env bash
     # Keeps clients away from a primary after another region was promoted. It runs in each pod of the pool, or else alone.
+    # Its gate also runs in each pod that connects without the pool.
     #
     #   fence.sh status    prints what each region answers
     #   fence.sh lift      declares this region the rightful primary; refuses while another one takes writes
-    #   fence.sh gate      ends when the pool may start
+    #   fence.sh gate      ends when the pod may start
     #   fence.sh watch     closes and opens the database and the running pool
     #   --dry-run          changes nothing
     #
@@ -411,7 +412,7 @@ data:
         [[ ${role[$here]} = silent || (${role[$here]} = standby && ${owner[$here]} = "$here") ]]
     }
 
-    # Nothing holds back the clients that bypass the pool, so the next round begins as soon as a returning server has started.
+    # No gate holds back a client outside this region, so the next round begins as soon as a returning server has started.
     await_next_round() {
         local end=$((SECONDS + interval))
         if ! is_returning; then
@@ -428,10 +429,12 @@ data:
 
     guard_pool() {
         local said='' closed_at=$SECONDS
-        serve_metrics &
-        server=$!
-        trap 'kill "$server" || true' EXIT
-        # The gate must not end with 0 here: that would start the pool.
+        if [ -n "${FENCE_METRICS_PORT:-}" ]; then
+            serve_metrics &
+            server=$!
+            trap 'kill "$server" || true' EXIT
+        fi
+        # The gate must not end with 0 here: that would start the pod.
         trap '[ "$action" = gate ] && exit 143; exit 0' TERM INT
         while true; do
             ask_regions
@@ -445,7 +448,7 @@ data:
                 # Each round repeats it, because PgBouncer forgets it in a restart.
                 if [ "$action" = watch ]; then : >"$state/closed"; tell_pool DISABLE KILL || say 'cannot close the pool'; fi
             elif [[ $verdict = open || $((SECONDS - closed_at)) -ge $silence_limit ]]; then
-                if [ "$action" = gate ]; then say 'the pool may start'; exit 0; fi
+                if [ "$action" = gate ]; then say 'the pod may start'; exit 0; fi
                 if [ -e "$state/closed" ] && tell_pool RESUME ENABLE; then rm "$state/closed"; fi
             fi
             write_metrics || say 'cannot write the metrics'

@@ -3,29 +3,27 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::kubernetes::common::{self, ObjectIdentity, ObjectLabels};
-use super::kubernetes::{flows, stores};
-use super::{ArtifactKind, File, Jobs};
+use super::common::{self, ObjectIdentity, ObjectLabels};
+use super::{flows, stores};
 use crate::blueprint::fence::{GATE, METRICS_PORT, REQUEST, SIDECAR};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Postgres, Region, names};
 use crate::path;
 use crate::plan::{Kind, RegionPlan};
+use crate::render::{ArtifactKind, File, Jobs};
+
+const STATE_DIR: &str = "/run/fence";
 
 /// What the fence must know about a database in a region.
-pub(super) struct GuardedDatabase<'a> {
+pub(crate) struct GuardedDatabase<'a> {
     pub blueprint: &'a Blueprint,
     pub cluster: &'a Postgres,
     pub region: &'a Region,
-    /// The Service of this region's leader.
-    pub leader: String,
-    /// The Secret with the authority of all regions' certificates.
-    pub authority: Option<String>,
     pub pool: Option<GuardedPool<'a>>,
 }
 
 /// The pool in whose pods the fence runs.
-pub(super) struct GuardedPool<'a> {
+pub(crate) struct GuardedPool<'a> {
     /// The region to which the pool leads writes.
     pub writer: &'a str,
     /// The volume that holds PgBouncer's socket, and the directory below it.
@@ -33,8 +31,43 @@ pub(super) struct GuardedPool<'a> {
     pub port: u16,
 }
 
+/// The init container that keeps a client's pod from starting beside an old primary.
+pub(super) struct ClientGate {
+    pub container: Value,
+    pub volumes: Vec<Value>,
+}
+
+/// A volume of the fence, which its containers mount.
+struct FenceVolume {
+    name: String,
+    directory: &'static str,
+    source: (&'static str, Value),
+}
+
+impl FenceVolume {
+    fn to_volume(&self) -> Value {
+        json!({"name": self.name, self.source.0: self.source.1})
+    }
+
+    fn to_mount(&self) -> Value {
+        let mut mount = json!({"name": self.name, "mountPath": self.directory});
+        if self.directory != STATE_DIR {
+            mount["readOnly"] = true.into();
+        }
+        mount
+    }
+}
+
+/// Whose pod the fence runs in.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pod {
+    /// The pool's, or the fence's own.
+    Database,
+    Client,
+}
+
 #[derive(Serialize)]
-pub(super) struct FenceObjects {
+pub(crate) struct FenceObjects {
     name: String,
     labels: ObjectLabels,
     witnesses: String,
@@ -62,7 +95,7 @@ struct FencePods {
 
 impl GuardedDatabase<'_> {
     /// The file of the fence's own pods, if it has no pool to run in. `user` is the account of the database's image.
-    pub(super) fn render_own_pods(
+    pub(crate) fn render_own_pods(
         &self,
         plan: &RegionPlan<'_>,
         user: u32,
@@ -125,26 +158,15 @@ impl GuardedDatabase<'_> {
         ObjectIdentity::store(component, name, object)
     }
 
-    pub(super) fn build_fence(&self, jobs: &mut Jobs<'_>) -> Option<FenceObjects> {
+    pub(crate) fn build_fence(&self, jobs: &mut Jobs<'_>) -> Option<FenceObjects> {
         let blueprint = self.blueprint;
         let cluster = self.cluster;
         if !blueprint.has_fence(cluster) {
             return None;
         }
         let object = cluster.object();
-        let login = &cluster.credentials.application;
-        let name = format!("{object}.fence");
-        let mut volumes = vec![
-            json!({"name": "fence", "configMap": {"name": name, "defaultMode": 0o555}}),
-            json!({"name": "fence-state", "emptyDir": {}}),
-            secret_volume("fence-login", login.secret.as_str(), &login.key, "password"),
-        ];
-        volumes.extend(
-            self.authority
-                .iter()
-                .map(|secret| secret_volume("fence-ca", secret, "ca.crt", "ca.crt")),
-        );
-        let mut sidecar = self.container(SIDECAR, "watch");
+        let volumes = self.volumes(Pod::Database);
+        let mut sidecar = self.container(SIDECAR, "watch", Pod::Database);
         // The gate serves the same port, so a pod that never starts is scraped too.
         sidecar["ports"] = json!([{"name": SIDECAR, "containerPort": METRICS_PORT, "protocol": "TCP"}]);
         let witnesses = blueprint.fence_witnesses(cluster, self.region);
@@ -153,27 +175,69 @@ impl GuardedDatabase<'_> {
             .map(|(region, host)| format!("{region} {host}\n"))
             .collect();
         Some(FenceObjects {
-            name,
+            name: self.config_map(),
             labels: common::object_labels(blueprint, self.region, self.identity(&object)),
             witnesses: format!(
                 "# The other regions. The fence reads this in each round.\n{}",
                 lines.concat()
             ),
             script: jobs.render_fragment("fence/fence.sh.tera", &json!({})),
-            init_containers: [self.container(GATE, "gate")],
+            init_containers: [self.container(GATE, "gate", Pod::Database)],
             containers: [sidecar],
-            volumes,
+            volumes: volumes.iter().map(FenceVolume::to_volume).collect(),
         })
     }
 
-    fn container(&self, name: &str, action: &str) -> Value {
-        let read_only = ["fence", "fence-login"]
-            .into_iter()
-            .chain(self.authority.as_ref().map(|_| "fence-ca"));
-        let mut mounts: Vec<Value> = read_only
-            .map(|name| json!({"name": name, "mountPath": format!("/etc/{name}"), "readOnly": true}))
-            .collect();
-        mounts.push(json!({"name": "fence-state", "mountPath": "/run/fence"}));
+    /// The gate of a client that does not pass through the pool.
+    pub(super) fn client_gate(&self) -> ClientGate {
+        let container = self.container(&self.cluster.client_gate(), "gate", Pod::Client);
+        let volumes = self.volumes(Pod::Client).iter().map(FenceVolume::to_volume).collect();
+        ClientGate { container, volumes }
+    }
+
+    fn config_map(&self) -> String {
+        format!("{}.fence", self.cluster.object())
+    }
+
+    fn volumes(&self, pod: Pod) -> Vec<FenceVolume> {
+        // A client may need several databases, and its pod may lack an `fsGroup`. A volume in memory does not keep
+        // Cluster Autoscaler from removing the node.
+        let (suffix, secret_mode, state) = match pod {
+            Pod::Database => (String::new(), 0o440, json!({})),
+            Pod::Client => (format!("-of-{}", self.cluster.name), 0o444, json!({"medium": "Memory"})),
+        };
+        let volume = |name: &str, directory, source| FenceVolume {
+            name: format!("{name}{suffix}"),
+            directory,
+            source,
+        };
+        let secret = |name: &str, key: &str, path: &str| {
+            let items = [json!({"key": key, "path": path})];
+            (
+                "secret",
+                json!({"secretName": name, "defaultMode": secret_mode, "items": items}),
+            )
+        };
+
+        let login = &self.cluster.credentials.application;
+        let script = json!({"name": self.config_map(), "defaultMode": 0o555});
+        let password = secret(login.secret.as_str(), &login.key, "password");
+        let mut volumes = vec![
+            volume("fence", "/etc/fence", ("configMap", script)),
+            volume("fence-state", STATE_DIR, ("emptyDir", state)),
+            volume("fence-login", "/etc/fence-login", password),
+        ];
+        if let Some(name) = self.cluster.tls_secret() {
+            volumes.push(volume("fence-ca", "/etc/fence-ca", secret(&name, "ca.crt", "ca.crt")));
+        }
+        volumes
+    }
+
+    fn container(&self, name: &str, action: &str, pod: Pod) -> Value {
+        let mut volumes = self.volumes(pod);
+        // Another order would replace the running pods of the pool.
+        volumes.sort_by_key(|volume| volume.directory == STATE_DIR);
+        let mut mounts: Vec<Value> = volumes.iter().map(FenceVolume::to_mount).collect();
         mounts.extend(
             self.pool
                 .iter()
@@ -184,7 +248,7 @@ impl GuardedDatabase<'_> {
             // The pool's image need not have psql.
             "image": self.blueprint.required_image_in(self.region, self.cluster.client_image().as_ref()),
             "command": ["/etc/fence/fence.sh", action],
-            "env": self.environment(),
+            "env": self.environment(pod),
             "resources": {
                 "requests": {"cpu": format!("{}m", REQUEST.0), "memory": format!("{}Mi", REQUEST.1)},
                 "limits": {"memory": "128Mi"},
@@ -194,7 +258,7 @@ impl GuardedDatabase<'_> {
         })
     }
 
-    fn environment(&self) -> Vec<Value> {
+    fn environment(&self, pod: Pod) -> Vec<Value> {
         let cluster = self.cluster;
         let writer = self.pool.as_ref().map_or(self.region.name.as_str(), |pool| pool.writer);
         let console = self.pool.as_ref().map(|pool| {
@@ -207,23 +271,23 @@ impl GuardedDatabase<'_> {
             ("FENCE_CLUSTER", self.blueprint.fence_identity(cluster)),
             ("FENCE_REGION", self.region.name.clone()),
             ("FENCE_WRITER", writer.to_owned()),
-            ("FENCE_HOST", self.leader.clone()),
+            ("FENCE_HOST", cluster.leader_service()),
             ("FENCE_DATABASE", cluster.database.clone()),
             ("FENCE_PASSWORD_FILE", "/etc/fence-login/password".to_owned()),
         ];
         variables.extend(console.map(|console| ("FENCE_CONSOLE", console)));
+        variables.extend((pod == Pod::Database).then(|| ("FENCE_METRICS_PORT", METRICS_PORT.to_string())));
         variables.extend([
-            ("FENCE_METRICS_PORT", METRICS_PORT.to_string()),
             (
                 "FENCE_PROGRAMS",
                 format!("/usr/lib/postgresql/{}/bin", cluster.spec.version()),
             ),
-            ("TMPDIR", "/run/fence".to_owned()),
+            ("TMPDIR", STATE_DIR.to_owned()),
             ("PGUSER", cluster.user.clone()),
             ("PGPORT", cluster.spec.ports.postgres.to_string()),
         ]);
         // Without an authority, only SCRAM shows that a witness knows the password.
-        let trust: &[(&str, &str)] = match self.authority {
+        let trust: &[(&str, &str)] = match cluster.tls_secret() {
             Some(_) => &[("PGSSLMODE", "verify-ca"), ("PGSSLROOTCERT", "/etc/fence-ca/ca.crt")],
             None => &[("PGREQUIREAUTH", "scram-sha-256")],
         };
@@ -233,8 +297,4 @@ impl GuardedDatabase<'_> {
             .map(|(name, value)| json!({"name": name, "value": value}))
             .collect()
     }
-}
-
-fn secret_volume(name: &str, secret: &str, key: &str, path: &str) -> Value {
-    json!({"name": name, "secret": {"secretName": secret, "defaultMode": 0o440, "items": [{"key": key, "path": path}]}})
 }
