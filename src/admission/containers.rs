@@ -51,7 +51,7 @@ impl BlockReview<'_> {
     pub(super) fn check_containers(&mut self, derived: &DerivedPod, pod: &Value) {
         let own = &derived.template["spec"]["containers"][0];
         let volumes = item_names(&pod["volumes"]);
-        let mut names = BTreeSet::new();
+        let mut names = item_names(&derived.template["spec"]["initContainers"]);
         for (index, (container, at)) in self.merge.fields.containers().into_iter().enumerate() {
             let is_main = index == 0;
             let name = container.field("name").as_str().unwrap_or(&self.merge.service.name);

@@ -104,8 +104,13 @@ pub(crate) fn through_pool(blueprint: &Blueprint, need: &Need) -> bool {
 /// primary only after it has started. The clients of a standby region do not start with it, so they need no gate.
 pub(crate) fn gated_databases<'a>(blueprint: &'a Blueprint, region: &Region, service: &Service) -> Vec<&'a Postgres> {
     let is_guarded = |cluster: &&Postgres| blueprint.has_fence(cluster) && cluster.primary_region == region.name;
+    // The Job of a release serves no client, and a gate would make it run again for each new image of the database.
+    let is_release_job = service.spec.is_job() && service.spec.schedule.is_none();
     // hagen does not write the pods of an adopted service.
-    if service.spec.adopted.is_some() || !blueprint.postgres.iter().any(|cluster| is_guarded(&cluster)) {
+    if is_release_job
+        || service.spec.adopted.is_some()
+        || !blueprint.postgres.iter().any(|cluster| is_guarded(&cluster))
+    {
         return Vec::new();
     }
     needs_with_fallbacks(service)

@@ -65,13 +65,17 @@ fn without_a_pool_the_fence_has_its_own_pods_which_stop_with_a_lost_region() {
 fn only_the_clients_that_bypass_the_pool_have_a_gate_and_may_ask_the_other_region() {
     let shell = Shell::with_blueprint(include_str!("../conformance/blueprints/own/cloudnative-pg.yaml"));
     let report = "{image: 'example.com/report:1', schedule: '0 3 * * *', needs: {postgres.main: {via: direct}}}";
-    shell.write("own.yaml", &format!("{OVERLAY}services: {{report: {report}}}\n"));
+    let migrate = "{image: 'example.com/report:1', job: {before: [services.shop]}, needs: {postgres.main: {}}}";
+    shell.write(
+        "own.yaml",
+        &format!("{OVERLAY}services: {{report: {report}, migrate: {migrate}}}\n"),
+    );
     shell.run("render b.yaml own.yaml -o out").exits(0);
 
-    for (name, is_direct) in [("report", true), ("shop", false)] {
+    for (name, has_gate) in [("report", true), ("shop", false), ("migrate", false)] {
         let objects = shell.read(&format!("out/east/kubernetes/{name}.yaml"));
-        assert_eq!(objects.contains(CLIENT_GATE), is_direct, "{objects}");
-        assert_eq!(objects.contains("the fence of postgres.main"), is_direct, "{objects}");
+        assert_eq!(objects.contains(CLIENT_GATE), has_gate, "{objects}");
+        assert_eq!(objects.contains("the fence of postgres.main"), has_gate, "{objects}");
     }
 }
 
@@ -101,4 +105,33 @@ fn a_gate_keeps_the_qos_class_of_its_pod() {
     let gate = &pod["initContainers"][0]["resources"];
     assert_eq!(gate, &pod["containers"][0]["resources"]);
     assert_eq!(gate["requests"], gate["limits"]);
+}
+
+/// A blueprint whose service connects without the pool, with these further fields, and `own.yaml` for the fence.
+fn direct_client(fields: &str) -> Shell {
+    let blueprint = include_str!("../conformance/blueprints/own/cloudnative-pg.yaml");
+    let shell = Shell::with_overlay(
+        blueprint,
+        &format!("services: {{shop: {{needs: {{postgres.main: {{via: direct}}}}, {fields}}}}}"),
+    );
+    shell.write("own.yaml", OVERLAY);
+    shell
+}
+
+#[test]
+fn a_new_gate_is_not_taken_for_the_address_of_another_datastore() {
+    let shell = direct_client("");
+    shell.run("render b.yaml o.yaml -o out").exits(0);
+    shell
+        .run("diff b.yaml o.yaml own.yaml --against out")
+        .prints("fence-gate-main")
+        .lacks("another datastore");
+}
+
+#[test]
+fn no_container_of_a_block_replaces_the_gate() {
+    direct_client("kubernetes: {pod: {initContainers: [{name: fence-gate-main, command: ['true']}]}}")
+        .run("render b.yaml o.yaml own.yaml -o out")
+        .exits(1)
+        .prints("the name of this container is taken");
 }

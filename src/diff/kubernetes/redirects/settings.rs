@@ -8,6 +8,7 @@ use std::fmt;
 
 use serde_json::{Map, Value, json};
 
+use crate::blueprint::fence;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::diff::kubernetes::subject::is_from_hagen;
 use crate::diff::kubernetes::subject::pod_template;
@@ -129,8 +130,11 @@ impl WorkloadSettings {
         };
         for list in CONTAINER_LISTS {
             for view in ContainerView::read_all(&pod, &find, list) {
-                let container = pod_field(pod.kind, &format!("{list}[{}]", view.container.text("name")));
-                settings.add_container(&container, &view);
+                let name = view.container.text("name");
+                // The fence's gate reads the database's Secrets, but gives the application no address.
+                if !name.starts_with(fence::GATE) {
+                    settings.add_container(&pod_field(pod.kind, &format!("{list}[{name}]")), &view);
+                }
             }
         }
         Some(settings)
