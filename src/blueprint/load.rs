@@ -17,7 +17,7 @@ use serde::Deserialize;
 
 use super::schema::FOLLOWS;
 use super::{Blueprint, raw, resolve, validate};
-use crate::diagnostics::{Diagnostic, FormerDefault, Level, Place, limit};
+use crate::diagnostics::{Diagnostic, FormerDefault, Label, Level, Place, limit};
 use crate::document::merge::{Merge, conflicts};
 use crate::document::node::{Node, NodeKind};
 use crate::document::text::{self, Encoding};
@@ -582,6 +582,25 @@ fn label_defaults(document: &Document, problem: &mut Diagnostic) {
         }
         found.whole || found.key.is_some()
     });
+}
+
+/// Keeps findings about a section that is left out from pointing at the first line, if they have another place.
+pub(crate) fn point_at_written_lines(document: &Document, findings: &mut Vec<Diagnostic>) {
+    let is_written = |label: &Label| match &label.place {
+        Place::Value(path) | Place::Key(path) => {
+            let found = document.root.locate(path);
+            found.whole || found.key.is_some()
+        }
+        Place::Span(_) => true,
+    };
+    for finding in findings.iter_mut() {
+        finding.related.retain(is_written);
+        // A label with a text, such as "`rto` is missing", says more than any other place could.
+        if !is_written(&finding.primary) && finding.primary.text.is_empty() && !finding.related.is_empty() {
+            finding.primary = finding.related.remove(0);
+        }
+    }
+    sort(document, findings);
 }
 
 /// Explains a rejected key or value that contains a lookalike character.

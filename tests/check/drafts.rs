@@ -278,3 +278,41 @@ fn a_destination_without_a_region_hides_no_error() {
         .prints("error[BP070]")
         .prints("add `backup: {full: ");
 }
+
+const TWO_REGIONS: &str = "apiVersion: hagen.dev/v1\nkind: Blueprint\nmetadata: {name: desk}\n\
+    objectives: {rto: 4h, rpo: 1h}\n\
+    regions: {home: {role: primary, zones: [a, b, c]}, west: {role: standby, zones: [d, e, f]}}\n\
+    services: {web: {image: 'example.com/web:1', needs: {postgres.main: {}}}}\n\
+    postgres: {main: {manager: cloudnative-pg, storage: {size: 50Gi}}}\n";
+
+#[test]
+fn a_standby_region_is_asked_for_what_a_secondary_region_needs() {
+    Shell::with_blueprint(TWO_REGIONS)
+        .run("check b.yaml")
+        .prints("did you mean `secondary`?")
+        .prints("`strategy` is missing")
+        .prints("error[BP710]")
+        .lacks("1 | apiVersion");
+}
+
+#[test]
+fn a_misspelt_contact_is_shown_where_it_is_used() {
+    let operations = "operations: {escalation: [on-call], contacts: {oncall: {respondWithin: 5m}}}";
+    Shell::with_blueprint(&format!("{TWO_REGIONS}{operations}\n"))
+        .run("check b.yaml")
+        .prints("`on-call` is not a contact")
+        .prints("did you mean `oncall`?")
+        .lacks("the response time of");
+}
+
+#[test]
+fn a_finding_about_a_missing_section_points_at_its_objective() {
+    let service = "{image: 'example.com/web:1', replicas: {min: 1}, volumes: {/data: {claim: media}}}";
+    let shell = Shell::with_blueprint(&format!(
+        "{HEAD}objectives: {{rto: 4h, rpo: 1h}}\nservices: {{web: {service}}}\n"
+    ));
+    let report: Value = serde_json::from_str(&shell.run("check b.yaml --format json").out).unwrap();
+    let mut findings = report["findings"].as_array().unwrap().iter();
+    let finding = findings.find(|it| it["about"] == "claims.media.backup");
+    assert_eq!(finding.map(|it| &it["line"]), Some(&json!(5)), "{report:#}");
+}

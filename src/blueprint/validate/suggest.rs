@@ -9,7 +9,7 @@ use crate::document::node::{Entry, Node};
 use crate::document::{Path, Step, alike};
 
 /// Terms of other systems with hagen's equivalents. A pair applies only where the equivalent is valid.
-const SYNONYMS: [(&str, &str); 42] = [
+const SYNONYMS: [(&str, &str); 47] = [
     ("amazon", "aws"),
     ("auto", "automatic"),
     ("bucketname", "bucket"),
@@ -22,6 +22,7 @@ const SYNONYMS: [(&str, &str); 42] = [
     ("databases", "postgres"),
     ("dependencies", "needs"),
     ("dependson", "needs"),
+    ("dr", "secondary"),
     ("environment", "env"),
     ("external", "public"),
     ("failurethreshold", "failures"),
@@ -40,15 +41,19 @@ const SYNONYMS: [(&str, &str); 42] = [
     ("maxreplicas", "max"),
     ("minreplicas", "min"),
     ("nodes", "members"),
+    ("passive", "secondary"),
     ("path", "http"),
     ("periodseconds", "period"),
     ("private", "internal"),
+    ("replica", "secondary"),
     ("replicas", "members"),
     ("replicas", "shards"),
     ("schedule", "full"),
     ("schedule", "snapshot"),
     ("self-hosted", "other"),
+    ("single", "standalone"),
     ("size", "memory"),
+    ("standby", "secondary"),
     ("timeoutseconds", "timeout"),
     ("usage", "use"),
     ("variables", "env"),

@@ -275,8 +275,11 @@ fn check_inputs(
         drafts::add_hidden_errors(&mut of_base, check_completed, output);
         runs.extend(of_base);
     }
-    runs.iter_mut()
-        .for_each(|run| about::in_blueprint(&run.loaded.document, &mut run.findings));
+    for run in &mut runs {
+        // A baseline knows a finding by its subject, which must not depend on where the finding is shown.
+        about::in_blueprint(&run.loaded.document, &mut run.findings);
+        load::point_at_written_lines(&run.loaded.document, &mut run.findings);
+    }
     Ok(runs)
 }
 

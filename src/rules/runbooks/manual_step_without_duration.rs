@@ -27,7 +27,9 @@
 
 use crate::blueprint::dns::failover;
 use crate::blueprint::names::record_host;
+use crate::blueprint::raw::Name;
 use crate::blueprint::raw::{CrossRegionMode, DnsFailover, Scenario};
+use crate::diagnostics::nearest;
 use crate::document::Path;
 use crate::plan::targets::{self, DeclaredTarget, Item};
 use crate::rules::prelude::*;
@@ -77,10 +79,11 @@ fn find_unbounded_manual_steps(blueprint: &Blueprint, findings: &mut Vec<Diagnos
                 path!["operations", "escalation"],
                 "name contacts with `respondWithin`, and their order in `operations.escalation`",
             )),
+            (Some(name), _) if let Some(finding) = check_spelling(blueprint, name.as_str()) => findings.push(finding),
             (Some(name), Some(None)) => findings.push(missing(
                 &format!("the response time of `{name}` is not set"),
                 path!["operations", "contacts", name, "respondWithin"],
-                "set `respondWithin`",
+                &format!("set `operations.contacts.{name}.respondWithin`"),
             )),
             _ => {}
         }
@@ -88,6 +91,21 @@ fn find_unbounded_manual_steps(blueprint: &Blueprint, findings: &mut Vec<Diagnos
     if operations.decision.restore.is_none() {
         findings.extend(check_restore_decision(blueprint));
     }
+}
+
+/// Reports a first contact whose name only resembles one in `operations.contacts`.
+fn check_spelling(blueprint: &Blueprint, name: &str) -> Option<Diagnostic> {
+    let contacts = &blueprint.spec.operations.contacts;
+    if contacts.contains_key(name) {
+        return None;
+    }
+    let intended = nearest(name, contacts.keys().map(Name::as_str))?;
+    let first = path!["operations", "escalation"].index(0);
+    let finding = RULE
+        .finding(Place::Value(first), format!("`{name}` is not a contact"))
+        .because("a region failover waits for the first contact, so it needs that contact's response time (X-HU-1)")
+        .fix(format!("did you mean `{intended}`?"));
+    Some(finding)
 }
 
 /// A standby that people promote, with an objective for it.
