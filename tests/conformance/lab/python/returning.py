@@ -16,6 +16,7 @@ operations: {{gitops: {team.GITOPS}}}
 UNPOOLED = """postgres: {main: {fence: true, pool: {kind: none, mode: null, size: null, replicas: null}, crossRegion: {poolEndpoints: null}}}
 services: {shop: {needs: {postgres.main: {via: null}}}}
 """
+DIRECT = f"{PATRONI}services: {{shop: {{needs: {{postgres.main: {{via: direct}}}}}}}}\n"
 CLIENT_GATE = "fence-gate-main"
 # Seconds for which a client keeps trying beside the old primary.
 TRYING = 60
