@@ -13,6 +13,8 @@ use crate::plan::{Kind, RegionPlan};
 use crate::render::{ArtifactKind, File, Jobs};
 
 const STATE_DIR: &str = "/run/fence";
+/// The seconds for which a client's gate waits while no server answers, not even that of its own region.
+const REGION_STARTUP: u32 = 300;
 
 /// What the fence must know about a database in a region.
 pub(crate) struct GuardedDatabase<'a> {
@@ -276,7 +278,10 @@ impl GuardedDatabase<'_> {
             ("FENCE_PASSWORD_FILE", "/etc/fence-login/password".to_owned()),
         ];
         variables.extend(console.map(|console| ("FENCE_CONSOLE", console)));
-        variables.extend((pod == Pod::Database).then(|| ("FENCE_METRICS_PORT", METRICS_PORT.to_string())));
+        variables.push(match pod {
+            Pod::Database => ("FENCE_METRICS_PORT", METRICS_PORT.to_string()),
+            Pod::Client => ("FENCE_STARTUP", REGION_STARTUP.to_string()),
+        });
         variables.extend([
             (
                 "FENCE_PROGRAMS",

@@ -427,6 +427,12 @@ data:
         done
     }
 
+    # A region that has just got its power back may lack DNS or routes, so that every server is silent. No sidecar stops a
+    # client after its gate has ended, so that gate waits for this region's server before it gives up on the others.
+    awaits_own_region() {
+        [[ $verdict = unknown && ${role[$here]} = silent && $SECONDS -lt ${FENCE_STARTUP:-0} ]]
+    }
+
     guard_pool() {
         local said='' closed_at=$SECONDS
         if [ -n "${FENCE_METRICS_PORT:-}" ]; then
@@ -447,6 +453,8 @@ data:
                 closed_at=$SECONDS
                 # Each round repeats it, because PgBouncer forgets it in a restart.
                 if [ "$action" = watch ]; then : >"$state/closed"; tell_pool DISABLE KILL || say 'cannot close the pool'; fi
+            elif awaits_own_region; then
+                closed_at=$SECONDS
             elif [[ $verdict = open || $((SECONDS - closed_at)) -ge $silence_limit ]]; then
                 if [ "$action" = gate ]; then say 'the pod may start'; exit 0; fi
                 if [ -e "$state/closed" ] && tell_pool RESUME ENABLE; then rm "$state/closed"; fi
