@@ -75,6 +75,7 @@ fn only_the_clients_that_bypass_the_pool_have_a_gate_and_may_ask_the_other_regio
     for (name, has_gate) in [("report", true), ("shop", false), ("migrate", false)] {
         let objects = shell.read(&format!("out/east/kubernetes/{name}.yaml"));
         assert_eq!(objects.contains(CLIENT_GATE), has_gate, "{objects}");
+        assert_eq!(objects.contains("name: FENCE_STARTUP"), has_gate, "{objects}");
         assert_eq!(objects.contains("the fence of postgres.main"), has_gate, "{objects}");
     }
 }
