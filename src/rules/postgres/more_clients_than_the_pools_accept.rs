@@ -75,11 +75,20 @@ fn check_clients(budget: &Budget<'_>) -> Option<Diagnostic> {
             "{} = {wanted} connections > {pools} × {each} that the pools accept (X-PG-6)",
             terms.join(" + ")
         ))
-        .fix(format!(
-            "set `pool: {{{field}: {}}}` or more, or lower the services' `poolSize`",
-            wanted.div_ceil(pools)
-        ));
+        .fix(advise_limit(budget, field, wanted.div_ceil(pools)));
     Some(finding)
+}
+
+/// Larger pools open more connections to the server, which must allow them too (BP190).
+fn advise_limit(budget: &Budget<'_>, field: &str, limit: u64) -> String {
+    let size = if field == "size" { limit } else { budget.size };
+    let connections = budget.wanted() + budget.pools * (size - budget.size);
+    let server = if connections > budget.most {
+        format!(" and `parameters: {{max_connections: {connections}}}`")
+    } else {
+        String::new()
+    };
+    format!("set `pool: {{{field}: {limit}}}`{server}, or lower the services' `poolSize`")
 }
 
 fn describe_share(share: &Share) -> Option<String> {

@@ -68,7 +68,7 @@ fn find_unbounded_manual_steps(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             findings.push(missing(
                 "the time to decide on a region failover is not set",
                 path!["operations", "decision", "regionFailover"],
-                "set `operations.decision.regionFailover` to the time measured in a drill",
+                "add `operations: {decision: {regionFailover: 10m}}` at the top level, with the time measured in a drill",
             ));
         }
         let first = operations.escalation.first();
@@ -77,7 +77,8 @@ fn find_unbounded_manual_steps(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             (None, _) => findings.push(missing(
                 "no contact is responsible for a region failover",
                 path!["operations", "escalation"],
-                "name contacts with `respondWithin`, and their order in `operations.escalation`",
+                "add `operations: {contacts: {on-call: {respondWithin: 5m}}, escalation: [on-call]}` at the top \
+                 level, with your own contacts and their response times",
             )),
             (Some(name), _) if let Some(finding) = check_spelling(blueprint, name.as_str()) => findings.push(finding),
             (Some(name), Some(None)) => findings.push(missing(
