@@ -2,6 +2,7 @@
 
 mod assumed;
 pub(crate) mod claims;
+mod draft;
 pub(crate) mod environment;
 pub(crate) mod environment_regions;
 mod follows;
@@ -15,6 +16,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use serde::Deserialize;
 
+pub(crate) use self::draft::DraftChanges;
 use super::schema::FOLLOWS;
 use super::{Blueprint, raw, resolve, validate};
 use crate::diagnostics::{Diagnostic, FormerDefault, Label, Level, Place, limit};
@@ -90,8 +92,8 @@ pub struct Loaded {
     pub problems: Vec<Diagnostic>,
     /// The required fields that only the tree has, after [`Files::with_former_defaults`].
     pub(crate) assumed: Vec<FormerDefault>,
-    /// The places at which the user's intent is unknown, after [`Files::with_stand_ins`].
-    pub(crate) unclear: Vec<Path>,
+    /// How the tree differs from the files, after [`Files::with_stand_ins`].
+    pub(crate) draft: DraftChanges,
 }
 
 impl Loaded {
@@ -364,9 +366,9 @@ impl Files {
         };
         let mut blueprint = None;
         let mut assumed = Vec::new();
-        let mut unclear = Vec::new();
+        let mut draft = DraftChanges::default();
         if matches!(self.completion, Completion::StandIns { .. }) && problems.is_empty() {
-            unclear = assumed::repair_form(&mut document);
+            draft.repair_form(&mut document);
         }
         if let Some(problem) = check_section_sizes(&document.root) {
             problems.push(problem);
@@ -378,9 +380,7 @@ impl Files {
                     Completion::FormerDefaults => {
                         assumed::resolve_with_former_defaults(&mut document, environment, &mut assumed)
                     }
-                    Completion::StandIns { rounds } => {
-                        assumed::resolve_with_stand_ins(&mut document, environment, rounds)
-                    }
+                    Completion::StandIns { rounds } => draft.resolve(&mut document, environment, rounds),
                 };
                 if let Some(blueprint) = &mut blueprint {
                     problems.extend(stopped::add_stopped_regions(self, &self.bases[base], blueprint));
@@ -422,7 +422,7 @@ impl Files {
             blueprint,
             problems,
             assumed,
-            unclear,
+            draft,
         }
     }
 

@@ -102,7 +102,10 @@ impl Resolver<'_> {
     /// Reports a field that only some blueprints need. `decides` is the field that makes it necessary.
     fn report_missing(&mut self, at: &Path, field: &str, example: &str, why: &str, decides: Path) {
         if !self.is_dropped(&at.key(field)) {
-            let problem = Diagnostic::error("BP008", Place::Key(at.key(field)), format!("`{field}` is missing"));
+            let mut problem = Diagnostic::error("BP008", Place::Key(at.key(field)), format!("`{field}` is missing"));
+            if let Ok(advised) = serde_yaml::from_str::<serde_json::Value>(example) {
+                problem = problem.stand_in(at.key(field), advised);
+            }
             self.problems.push(
                 problem
                     .rests_on(decides)

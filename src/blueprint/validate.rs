@@ -28,8 +28,6 @@ pub struct Repaired {
     pub stand_ins: Vec<Path>,
     /// Invalid values that were dropped.
     pub dropped: Vec<Path>,
-    /// Keys that are no fields, and were left out.
-    pub unknown: Vec<Path>,
 }
 
 /// Every problem of a tree, and the tree without them.
@@ -44,7 +42,6 @@ pub fn validate(root: &Node) -> (Vec<Diagnostic>, Repaired) {
         root: None,
         stand_ins: Vec::new(),
         dropped: Vec::new(),
-        unknown: Vec::new(),
     };
     // A walk that stopped has left values unchecked.
     if !walker.problems.is_empty() && !limit::truncate(&mut walker.problems) {
@@ -53,12 +50,10 @@ pub fn validate(root: &Node) -> (Vec<Diagnostic>, Repaired) {
             bad,
             placeholders: Vec::new(),
             dropped: Vec::new(),
-            unknown: Vec::new(),
         };
         repaired.root = repair.repair_node(root, &SCHEMA, &Path::root());
         repaired.stand_ins = repair.placeholders;
         repaired.dropped = repair.dropped;
-        repaired.unknown = repair.unknown;
     }
     (walker.problems, repaired)
 }

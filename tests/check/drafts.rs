@@ -6,10 +6,16 @@ use serde_json::{Value, json};
 
 use crate::support::{Shell, is_full_sweep};
 
-/// What a user writes for the placeholders in the advice.
-const PLACEHOLDERS: [(&str, &str); 2] = [
+/// What a user writes for the placeholders in the advice. ENTRY is the name of the map that gets the fields.
+const PLACEHOLDERS: [(&str, &str); 8] = [
+    ("@sha256:DIGEST", ""),
     ("REGISTRY/NAME:TAG", "registry.example.com/own:1.0"),
     ("backup.NAME", "backup.store"),
+    ("home: HOST", "home: main.home.example.com"),
+    ("west: HOST", "west: main.west.example.com"),
+    ("dnsName: NAME", "dnsName: ENTRY.elb.eu-west-1.amazonaws.com"),
+    ("/PATH", "/ready"),
+    ("{secret: NAME, key: KEY}", "{secret: backups, key: passphrase}"),
 ];
 
 /// Text between two code spans that starts an alternative, or a remark.
@@ -52,6 +58,28 @@ fn drafts() -> impl Strategy<Value = Value> {
     })
 }
 
+/// Gives a draft a second region, a public name, and a random part of what those need besides.
+fn drafts_with_two_regions() -> impl Strategy<Value = Value> {
+    let zones = prop::sample::select(vec![["a", "b", "c"], ["d", "e", "f"]]);
+    let top = some_fields(json!({
+        "strategy": "active-passive",
+        "monitoring": {},
+        "operations": {"decision": {"regionFailover": "15m"}},
+        "dns": {"zone": "example.com", "records": {"desk": {"routing": "failover"}}},
+    }));
+    let needs = json!({"postgres.main": {"poolSize": 40}});
+    let web = some_fields(json!({"exposure": "public", "image": null, "needs": needs}));
+    (drafts(), zones, top, web).prop_map(|(mut draft, zones, top, web)| {
+        merge(&mut draft, top);
+        merge(&mut draft["services"]["web"], web);
+        let web = draft["services"]["web"].as_object_mut().unwrap();
+        web.retain(|_, value| !value.is_null());
+        draft["regions"]["west"] = json!({"role": "secondary", "zones": zones});
+        draft["backup"]["store"]["region"] = json!("eu-north-1");
+        draft
+    })
+}
+
 fn some_fields(map: Value) -> impl Strategy<Value = Value> {
     let fields: Vec<(String, Value)> = map.as_object().unwrap().clone().into_iter().collect();
     let count = fields.len();
@@ -59,7 +87,7 @@ fn some_fields(map: Value) -> impl Strategy<Value = Value> {
 }
 
 /// The fields of the first alternative that a fix offers.
-fn advised_fields(fix: &str) -> Vec<Value> {
+fn advised_fields(fix: &str, entry: &str) -> Vec<Value> {
     let mut fields = Vec::new();
     for (index, part) in fix.split('`').enumerate() {
         let is_code = index % 2 == 1;
@@ -68,7 +96,7 @@ fn advised_fields(fix: &str) -> Vec<Value> {
         }
         if is_code && part.contains(": ") {
             let fill = |code: String, (name, value): &(&str, &str)| code.replace(name, value);
-            let code = PLACEHOLDERS.iter().fold(part.to_owned(), fill);
+            let code = PLACEHOLDERS.iter().fold(part.to_owned(), fill).replace("ENTRY", entry);
             fields.push(serde_yaml::from_str(&format!("{{{code}}}")).unwrap());
         }
     }
@@ -77,7 +105,7 @@ fn advised_fields(fix: &str) -> Vec<Value> {
 
 fn merge(target: &mut Value, patch: Value) {
     match patch {
-        Value::Object(fields) => fields
+        Value::Object(fields) if target.is_object() => fields
             .into_iter()
             .for_each(|(key, value)| merge(&mut target[key], value)),
         other => *target = other,
@@ -91,8 +119,29 @@ fn errors_of(shell: &Shell, draft: &Value) -> Vec<Value> {
     findings.filter(|it| it["level"] == "error").cloned().collect()
 }
 
-#[test]
-fn one_round_of_advice_makes_a_draft_pass() {
+/// Writes the advice of an error into the map that it names, or else into the entry that the error is about.
+fn follow_advice(draft: &mut Value, error: &Value) {
+    let fix = error["fix"].as_str().unwrap();
+    let about: Vec<&str> = error["about"].as_str().unwrap().split('.').collect();
+    let named = ["under `", "n `regions."].iter().find_map(|before| {
+        let (start, _) = fix.match_indices(before).next()?;
+        let path = fix[start..].split('`').nth(1)?;
+        path.contains('.').then(|| path.split('.').collect())
+    });
+    let steps: Vec<&str> = match (named, about.as_slice()) {
+        _ if fix.contains("at the top level") => Vec::new(),
+        (Some(named), _) => named,
+        (None, ["dns", "records", ..]) => about[..3].to_vec(),
+        (None, ["dns" | "monitoring", ..]) => about[..1].to_vec(),
+        (None, _) => about[..2].to_vec(),
+    };
+    let entry = steps.iter().fold(draft, |map, step| &mut map[step]);
+    let fields = advised_fields(fix, steps.last().unwrap_or(&""));
+    assert!(!fields.is_empty(), "the advice shows no field: {error:#}");
+    fields.into_iter().for_each(|fields| merge(entry, fields));
+}
+
+fn assert_one_round_of_advice_is_enough(drafts: &impl Strategy<Value = Value>) {
     let mut runner = TestRunner::new(Config {
         cases: if is_full_sweep() { 48 } else { 8 },
         rng_seed: RngSeed::Fixed(1),
@@ -100,24 +149,28 @@ fn one_round_of_advice_makes_a_draft_pass() {
         max_shrink_iters: 16,
         ..Config::default()
     });
-    let outcome = runner.run(&drafts(), |mut draft| {
+    let outcome = runner.run(drafts, |mut draft| {
         let shell = Shell::empty();
         let errors = errors_of(&shell, &draft);
         prop_assert!(!errors.is_empty(), "every draft lacks an image");
-        for error in errors {
-            let mut steps = error["about"].as_str().unwrap().split('.');
-            let entry = &mut draft[steps.next().unwrap()][steps.next().unwrap()];
-            for fields in advised_fields(error["fix"].as_str().unwrap()) {
-                merge(entry, fields);
-            }
-        }
+        errors.iter().for_each(|error| follow_advice(&mut draft, error));
 
         let left = errors_of(&shell, &draft);
-        prop_assert!(left.is_empty(), "{left:#?}");
+        prop_assert!(left.is_empty(), "{left:#?}\n{draft}");
         shell.run("render draft.yaml -o out").exits(0);
         Ok(())
     });
     outcome.unwrap();
+}
+
+#[test]
+fn one_round_of_advice_makes_a_draft_pass() {
+    assert_one_round_of_advice_is_enough(&drafts());
+}
+
+#[test]
+fn one_round_of_advice_makes_a_draft_with_two_regions_pass() {
+    assert_one_round_of_advice_is_enough(&drafts_with_two_regions());
 }
 
 #[test]
@@ -264,6 +317,29 @@ fn an_invalid_value_hides_only_the_errors_of_its_own_item() {
         .run("check b.yaml own.yaml")
         .prints("must be a map")
         .lacks("add `backup: {full: ");
+}
+
+#[test]
+fn a_contradiction_hides_only_the_errors_of_its_own_item() {
+    for fields in [
+        "needs: {redis.absent: {}}",
+        "replicas: {min: 3, max: 2}",
+        "volumes: {media: {size: 1Gi}}",
+    ] {
+        draft_with_service(fields)
+            .run("check b.yaml")
+            .prints("add `backup: {full: ")
+            .prints("the next run may find more");
+    }
+}
+
+#[test]
+fn an_unknown_key_hides_no_error() {
+    draft_with_service("flavour: mild")
+        .run("check b.yaml")
+        .prints("`services.web.flavour` is not a field")
+        .prints("add `backup: {full: ")
+        .lacks("the next run may find more");
 }
 
 #[test]

@@ -1,11 +1,11 @@
-//! Completes a merged blueprint in memory with the values that earlier releases assumed, or with stand-ins.
+//! Completes a merged blueprint in memory with the values that earlier releases assumed.
 
 use std::collections::BTreeSet;
 
 use serde_json::Value;
 
 use super::deserialize_and_resolve;
-use crate::blueprint::{Blueprint, validate};
+use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, FormerDefault};
 use crate::document::fields::insert_field;
 use crate::document::merge::Merge;
@@ -46,35 +46,7 @@ fn assume_former_defaults(root: &mut Node, problems: &[Diagnostic], assumed: &mu
     true
 }
 
-/// Gives the tree a valid form if it can, and returns the places at which that takes more than correcting a spelling.
-pub(super) fn repair_form(document: &mut Document) -> Vec<Path> {
-    let (_, repaired) = validate::validate(&document.root);
-    // The repair leaves some errors, such as an invalid name or an empty list.
-    let Some(root) = repaired.root.filter(|root| validate::validate(root).0.is_empty()) else {
-        return Vec::new();
-    };
-    document.root = root;
-    [repaired.stand_ins, repaired.dropped, repaired.unknown].concat()
-}
-
-/// Resolves a tree of valid form, after giving it the stand-ins of its errors so many times.
-pub(super) fn resolve_with_stand_ins(
-    document: &mut Document,
-    environment: Option<&str>,
-    rounds: usize,
-) -> (Option<Blueprint>, Vec<Diagnostic>) {
-    for _ in 0..rounds {
-        let (blueprint, problems) = deserialize_and_resolve(document, environment);
-        if problems.iter().all(|problem| problem.stand_ins.is_empty()) {
-            return (blueprint, problems);
-        }
-        let stand_ins = problems.iter().flat_map(|problem| &problem.stand_ins);
-        add_fields(&mut document.root, stand_ins.map(|it| (&it.path, &it.value)));
-    }
-    deserialize_and_resolve(document, environment)
-}
-
-fn add_fields<'a>(root: &mut Node, fields: impl Iterator<Item = (&'a Path, &'a Value)>) {
+pub(super) fn add_fields<'a>(root: &mut Node, fields: impl Iterator<Item = (&'a Path, &'a Value)>) {
     let mut patch = Value::Null;
     for (path, value) in fields {
         insert_field(&mut patch, path, value.clone());

@@ -246,6 +246,7 @@ impl Resolver<'_> {
                     "the certificate directory is missing",
                 )
                 .because("a cluster on hosts cannot read certificates from a Kubernetes Secret")
+                .stand_in(at.key("tls").key("certificates"), "/etc/hagen/tls")
                 .fix("add `certificates: /etc/hagen/tls`, the directory with tls.crt, tls.key and ca.crt"),
             );
         }
@@ -629,6 +630,10 @@ impl Resolver<'_> {
                         "the other region must connect to this region's primary, and cluster-internal addresses are \
                          not routable between regions",
                     )
+                    .stand_in(
+                        at.key("endpoints").key(region),
+                        format!("stand-in.{region}.example.com"),
+                    )
                     .fix(format!("add `endpoints: {{{region}: HOST}}`")),
                 );
             }
@@ -669,6 +674,10 @@ impl Resolver<'_> {
                         "BP071",
                         Place::Value(at.key("encryption")),
                         "client-side encryption needs a passphrase",
+                    )
+                    .stand_in(
+                        at.key("passphrase"),
+                        serde_json::json!({"secret": "stand-in", "key": "passphrase"}),
                     )
                     .fix("add `passphrase: {secret: NAME, key: KEY}`"),
                 );

@@ -3,9 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::json;
+
 use super::Resolver;
 use crate::blueprint::dns::{self, countries, zones};
-use crate::blueprint::{Region, names, raw};
+use crate::blueprint::{Region, is_aws_region, names, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
 use crate::path;
@@ -19,14 +21,69 @@ const CHECK_PATH: usize = 255;
 /// The fixed TTL of an alias to a load balancer, in milliseconds (F-DN-08).
 const ALIAS_TTL: u64 = 60_000;
 
-/// The edit for a region without a load balancer. Often the rendered ingress has yet to create it.
-fn missing_balancer_fix(region: &Region, region_count: usize) -> String {
-    let add = "add `loadBalancer: {dnsName: NAME}` with the DNS name from the provider";
-    if region.is_primary() && region_count > 1 {
-        // Beside other regions, the primary cannot go without traffic (BP310).
-        add.to_owned()
+/// The error for a region without a load balancer, to which `record` points. Often the rendered ingress has yet to
+/// create it.
+fn missing_balancer(spec: &raw::Blueprint, region: &Region, region_count: usize, record: &Path) -> Diagnostic {
+    let at = path!["regions", &region.name];
+    let title = format!("region `{}` has no load balancer", region.name);
+    let mut problem = Diagnostic::error("BP051", Place::Key(at.key("loadBalancer")), title)
+        .also(Place::Key(record.clone()), "this record points to the region")
+        .rests_on(record.key("routing"))
+        .rests_on(at.key("traffic"))
+        .rests_on(at.key("provider"));
+
+    let aws = Some(region.aws_region()).filter(|name| is_aws_region(name));
+    let aws = aws.unwrap_or("us-east-1");
+    // An Istio Gateway gets a network load balancer (BP131).
+    let (balancer, advised) = if spec.edge.ingress() == raw::Ingress::GatewayApi && spec.edge.owns_istio_gateway() {
+        let name = format!("{}.elb.{aws}.amazonaws.com", region.name);
+        (
+            "{kind: network, dnsName: NAME}",
+            json!({"kind": "network", "dnsName": name}),
+        )
     } else {
-        format!("{add}, or set `traffic: 0%` until the load balancer exists")
+        let name = format!("{}.{aws}.elb.amazonaws.com", region.name);
+        ("{dnsName: NAME}", json!({"dnsName": name}))
+    };
+    problem = problem.stand_in(at.key("loadBalancer"), advised);
+
+    let mut fix = format!("add `loadBalancer: {balancer}`");
+    if region.spec.provider.is_none() {
+        problem = problem.stand_in(at.key("provider"), "aws");
+        fix.push_str(" and `provider: aws`");
+    }
+    fix.push_str(" with the DNS name from AWS");
+    // Beside other regions, the primary cannot go without traffic (BP310).
+    if !region.is_primary() || region_count == 1 {
+        fix.push_str(", or set `traffic: 0%` until the load balancer exists");
+    }
+    problem.fix(fix)
+}
+
+/// The error for a load balancer whose hosted zone hagen cannot look up.
+fn unknown_hosted_zone(region: &Region) -> Diagnostic {
+    let at = path!["regions", &region.name];
+    let title = "the hosted zone id of this load balancer is not known";
+    let problem = Diagnostic::error("BP056", Place::Key(at.key("loadBalancer")), title).rests_on(at.key("provider"));
+    if region.spec.provider() == raw::Provider::Aws {
+        problem
+            .because(
+                "Route 53 aliases need the id, and hagen has no built-in id for this kind of load balancer in this \
+                 region",
+            )
+            .stand_in(
+                at.key("loadBalancer").key("hostedZoneId"),
+                raw::LoadBalancer::UNKNOWN_ZONE,
+            )
+            .fix("set `hostedZoneId: Z…`; `aws elbv2 describe-load-balancers` shows it as CanonicalHostedZoneId")
+    } else {
+        problem
+            .because("Route 53 aliases need the id, and hagen looks it up only if `provider` is aws")
+            .stand_in(at.key("provider"), "aws")
+            .fix(
+                "set `provider: aws` in this region; outside AWS, leave `dns` out, because records can point only to \
+                 AWS load balancers",
+            )
     }
 }
 
@@ -55,18 +112,8 @@ impl Resolver<'_> {
             if region.traffic_percent() == 0 || (record.routing == raw::Routing::Simple && !region.is_primary()) {
                 continue;
             }
-            self.problems.push(
-                Diagnostic::error(
-                    "BP051",
-                    Place::Key(path!["regions", &region.name, "loadBalancer"]),
-                    format!("region `{}` has no load balancer", region.name),
-                )
-                .also(Place::Key(at.clone()), "this record points to the region")
-                .rests_on(at.key("routing"))
-                .rests_on(path!["regions", &region.name, "traffic"])
-                .rests_on(path!["regions", &region.name, "provider"])
-                .fix(missing_balancer_fix(region, regions.len())),
-            );
+            self.problems
+                .push(missing_balancer(self.spec, region, regions.len(), at));
         }
         if record.ttl.millis() != ALIAS_TTL {
             self.problems.push(
@@ -214,6 +261,7 @@ impl Resolver<'_> {
                          watches, so the failover needs no control-plane call. This mode is the default if \
                          PostgreSQL must be promoted first (F-DN-13)",
                     )
+                    .stand_in(at.key("gate"), json!({"host": "gate.example.org", "path": "/open"}))
                     .fix(
                         "add something like `gate: {host: gate.example.org, path: /open}`, an object hosted outside \
                          the primary region",
@@ -259,13 +307,15 @@ impl Resolver<'_> {
             let place = defaults.get(1).map_or(Place::Key(record.clone()), |name| {
                 Place::Value(path!["regions", name, "geo", "default"])
             });
-            self.problems.push(
-                Diagnostic::error("BP053", place, "geolocation needs exactly one default region")
-                    .rests_on(record.key("routing"))
-                    .rests_on(path!["regions"])
-                    .because("without a default, clients in unmapped locations get no answer (F-DN-05, R-DN-01)")
-                    .fix("set `geo: {default: true}` in one region"),
-            );
+            let mut problem = Diagnostic::error("BP053", place, "geolocation needs exactly one default region")
+                .rests_on(record.key("routing"))
+                .rests_on(path!["regions"])
+                .because("without a default, clients in unmapped locations get no answer (F-DN-05, R-DN-01)")
+                .fix("set `geo: {default: true}` in one region");
+            if let Some(primary) = self.regions.first().filter(|_| defaults.is_empty()) {
+                problem = problem.stand_in(path!["regions", &primary.name, "geo", "default"], true);
+            }
+            self.problems.push(problem);
         }
         let mut seen: BTreeMap<String, (&String, crate::document::Path)> = BTreeMap::new();
         for (name, region) in &spec.regions {
@@ -341,27 +391,7 @@ impl Resolver<'_> {
                 .then(|| zones::load_balancer(aws, balancer.kind))
                 .flatten();
             match (&balancer.hosted_zone_id, known) {
-                (None, None) if self.spec.route53().is_some() => self.problems.push(
-                    Diagnostic::error(
-                        "BP056",
-                        Place::Key(at),
-                        "the hosted zone id of this load balancer is not known",
-                    )
-                    .because(if region.spec.provider() == raw::Provider::Aws {
-                        "Route 53 aliases need the id, and hagen has no built-in id for this kind of load \
-                         balancer in this region"
-                    } else {
-                        "Route 53 aliases need the id, and hagen looks it up only if `provider` is aws"
-                    })
-                    .rests_on(path!["regions", &region.name, "provider"])
-                    .fix(if region.spec.provider() == raw::Provider::Aws {
-                        "set `hostedZoneId: Z…`; `aws elbv2 describe-load-balancers` shows it as \
-                         CanonicalHostedZoneId"
-                    } else {
-                        "set `provider: aws` in this region; outside AWS, leave `dns` out, because records can \
-                         point only to AWS load balancers"
-                    }),
-                ),
+                (None, None) if self.spec.route53().is_some() => self.problems.push(unknown_hosted_zone(&region)),
                 (Some(written), Some(known)) if written != known => self.problems.push(
                     Diagnostic::error(
                         "BP075",

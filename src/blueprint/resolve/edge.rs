@@ -40,6 +40,7 @@ impl Resolver<'_> {
                 "the NetworkPolicies would block these proxies; hagen knows the namespace and labels only for the \
                  class `istio` (R-K8-39)",
             )
+            .stand_in(path!["edge", "namespace"], "gateways")
             .fix("set `edge.namespace` to the namespace of the proxies"),
         );
     }

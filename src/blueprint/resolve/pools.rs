@@ -88,6 +88,9 @@ impl Resolver<'_> {
             if written {
                 problem = problem.also(Place::Value(place), "the maximum");
             }
+            if !is_existing {
+                problem = problem.stand_in(at.key("parameters").key("max_connections"), budget.wanted());
+            }
             let raise = format!("`parameters: {{max_connections: {}}}`", budget.wanted());
             self.problems.push(problem.fix(match budget.fits() {
                 Some(fits) => format!("set `pool: {{size: {fits}}}`, or {raise}"),

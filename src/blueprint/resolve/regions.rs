@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::json;
+
 use super::Resolver;
 use crate::blueprint::units::Percent;
 use crate::blueprint::{Region, raw};
@@ -165,11 +167,17 @@ impl Resolver<'_> {
                     left.push(zone);
                 }
             }
-            let fix = if left.is_empty() {
-                format!("give `{name}` its own zones, or leave one of the regions out")
+            let (fix, advised) = if left.is_empty() {
+                let own: Vec<String> = region.zones.iter().map(|zone| format!("{name}-{zone}")).collect();
+                let fix = format!(
+                    "set `zones: [{}]` in `{name}`, with the zone labels of its nodes; or leave one of the regions out",
+                    own.join(", ")
+                );
+                (fix, json!(own))
             } else {
-                format!("set `zones: [{}]` in `{name}`", left.join(", "))
+                (format!("set `zones: [{}]` in `{name}`", left.join(", ")), json!(left))
             };
+            let problem = problem.stand_in(path!["regions", name, "zones"], advised);
             self.problems
                 .push(problem.because("the zone of a host determines its region").fix(fix));
         }
@@ -223,6 +231,7 @@ impl Resolver<'_> {
                     Place::Value(path!["platform", "secrets", "backend"]),
                     "External Secrets needs a secret store",
                 )
+                .stand_in(path!["platform", "secrets", "store", "name"], "stand-in")
                 .fix("name the SecretStore or ClusterSecretStore in `platform.secrets.store`"),
             );
         }

@@ -1,5 +1,6 @@
 //! Services: references looked up, grace and toleration derived, contradictions found.
 
+use super::datastores::STAND_IN_IMAGE;
 use super::{Resolver, waits};
 use crate::blueprint::probes::probed_items;
 use crate::blueprint::service::{START, node_detection_time};
@@ -8,6 +9,8 @@ use crate::blueprint::{Need, NeedTarget, Service, names, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
 use crate::path;
+
+const STAND_IN_HOST: &str = "api.example.com";
 
 /// A message lists at most this many names; beyond that it gives the count.
 const MAX_LISTED: usize = 8;
@@ -35,6 +38,7 @@ impl Resolver<'_> {
                     format!("service `{name}` has no image"),
                 )
                 .rests_on(at.key("platform"))
+                .stand_in(at.key("image"), STAND_IN_IMAGE)
                 .fix("add `image: REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` prints the digest"),
             );
         }
@@ -229,11 +233,15 @@ impl Resolver<'_> {
                 } else {
                     "host: api.example.com, "
                 };
-                self.problems.push(
+                let mut problem =
                     Diagnostic::error("BP037", Place::Key(at.key("route")), "a public service needs a route")
                         .rests_on(at.key("exposure"))
-                        .fix(format!("add `route: {{{host}path: /}}`")),
-                );
+                        .stand_in(at.key("route").key("path"), "/")
+                        .fix(format!("add `route: {{{host}path: /}}`"));
+                if !has_default_host {
+                    problem = problem.stand_in(at.key("route").key("host"), STAND_IN_HOST);
+                }
+                self.problems.push(problem);
                 return None;
             }
             (None, raw::Exposure::Internal) => return None,
@@ -285,6 +293,7 @@ impl Resolver<'_> {
                     Diagnostic::error("BP039", Place::Key(at.key("route")), "the route has no host")
                         .rests_on(path!["dns"])
                         .because("the host has a default only if there is exactly one DNS record")
+                        .stand_in(at.key("route").key("host"), STAND_IN_HOST)
                         .fix("add `host: api.example.com`"),
                 );
                 None

@@ -28,8 +28,6 @@ pub(crate) struct Repair {
     pub placeholders: Vec<Path>,
     /// Invalid values that were dropped.
     pub dropped: Vec<Path>,
-    /// Keys that are no fields, and were left out.
-    pub unknown: Vec<Path>,
 }
 
 impl Repair {
@@ -69,7 +67,6 @@ impl Repair {
                         .and_then(|known| super::intended_field(&entry.key, known, entries));
                     let key = intended.unwrap_or(&entry.key);
                     let Some(inner) = property_schema(outer, schema, key) else {
-                        self.unknown.push(path.key(key));
                         continue;
                     };
                     if intended.is_some() && kept.iter().any(|entry| &*entry.key == key) {

@@ -1,16 +1,19 @@
 //! Lets one run of `hagen check` report all errors of a blueprint that lacks required fields, or has errors of form.
 //!
 //! The rules need a valid blueprint. So they run on a copy in which each missing field has a stand-in, each misspelling
-//! is corrected, and each other invalid value is left out.
+//! is corrected, and each other value with an error is left out.
 
 use std::collections::{BTreeSet, HashSet};
 
 use super::checked::BlueprintRun;
 use crate::blueprint::ItemRef;
-use crate::blueprint::load::{self, Loaded};
+use crate::blueprint::load::{self, DraftChanges, Loaded};
 use crate::cli::output::Console;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::{Path, Step};
+
+/// Real drafts need up to four rounds. The limit ends the search if two errors undo each other's stand-ins.
+const MAX_ROUNDS: usize = 10;
 
 /// Adds the errors that missing fields hide. `check_completed` checks the blueprint after so many rounds of stand-ins.
 ///
@@ -29,23 +32,22 @@ pub(super) fn add_hidden_errors(
         }
     }
 
-    let mut missing = missing_fields(runs);
-    if missing.is_empty() && are_valid(runs) {
+    if are_valid(runs) && !lack_fields(runs) {
         return;
     }
     let mut has_added = false;
     let mut have_rules_run = false;
     let mut is_unclear = false;
-    for rounds in 1.. {
+    // Round 0 only repairs the form, which can already uncover missing fields.
+    for rounds in 0..=MAX_ROUNDS {
         let completed = check_completed(rounds);
         have_rules_run = !completed.is_empty() && are_valid(&completed);
-        is_unclear = completed.iter().any(|run| !run.loaded.unclear.is_empty());
-        let mut further = missing_fields(&completed);
-        has_added |= add_further_errors(runs, completed, &missing);
-        if further.is_subset(&missing) {
+        is_unclear = completed.iter().any(|run| !run.loaded.draft.left_out.is_empty());
+        let has_next_round = completed.iter().any(|run| run.loaded.draft.has_next_round);
+        has_added |= add_further_errors(runs, completed);
+        if !has_next_round {
             break;
         }
-        missing.append(&mut further);
     }
 
     if !have_rules_run {
@@ -65,64 +67,83 @@ fn is_open_error(finding: &Diagnostic) -> bool {
     finding.level == Level::Error && finding.waived.is_none()
 }
 
-fn missing_fields(runs: &[BlueprintRun]) -> BTreeSet<Path> {
-    let findings = runs.iter().flat_map(|run| &run.findings);
-    let stand_ins = findings.filter(|it| is_open_error(it)).flat_map(|it| &it.stand_ins);
-    stand_ins.map(|stand_in| stand_in.path.clone()).collect()
+fn lack_fields(runs: &[BlueprintRun]) -> bool {
+    let mut findings = runs.iter().flat_map(|run| &run.findings);
+    findings.any(|finding| is_open_error(finding) && !finding.stand_ins.is_empty())
 }
 
 /// Adds the errors that only the `completed` runs show, and returns whether there are any. Warnings can wait until the
 /// blueprint is valid.
-fn add_further_errors(runs: &mut [BlueprintRun], completed: Vec<BlueprintRun>, missing: &BTreeSet<Path>) -> bool {
+fn add_further_errors(runs: &mut [BlueprintRun], completed: Vec<BlueprintRun>) -> bool {
     let findings = runs.iter().flat_map(|run| &run.findings);
     let known: HashSet<(String, Place)> = findings.map(fault_of).collect();
-    let is_further_error = |finding: &Diagnostic| {
-        // A stand-in can make another field necessary, as `platform: hosts` does for `tls`.
-        let is_missing_field = !finding.stand_ins.is_empty();
-        is_open_error(finding)
-            && !known.contains(&fault_of(finding))
-            && (is_missing_field || !concerns_any(finding, missing))
-    };
 
     let mut has_added = false;
     for (run, completed) in runs.iter_mut().zip(completed) {
-        let is_certain = |finding: &Diagnostic| is_certain(finding, &completed.loaded);
-        for finding in completed
-            .findings
-            .into_iter()
-            .filter(is_further_error)
-            .filter(is_certain)
-        {
-            // `--fix` must not write a value that follows from a stand-in.
-            run.findings.push(Diagnostic { edit: None, ..finding });
-            has_added = true;
+        let doubts = Doubts::of(&completed.loaded);
+        for finding in completed.findings {
+            if is_open_error(&finding) && !known.contains(&fault_of(&finding)) && doubts.allow(&finding) {
+                // `--fix` must not write a value that follows from a stand-in.
+                run.findings.push(Diagnostic { edit: None, ..finding });
+                has_added = true;
+            }
         }
         load::sort(&run.loaded.document, &mut run.findings);
     }
     has_added
 }
 
-/// Whether a finding holds whatever the user meant by the invalid values. Such a value casts doubt on its whole item,
-/// such as `postgres.main`, and outside an item on everything.
-fn is_certain(finding: &Diagnostic, completed: &Loaded) -> bool {
-    if completed.unclear.is_empty() {
-        return true;
-    }
-    // A value that was left out can itself be the reason why the blueprint does not resolve.
-    if completed.blueprint.is_none() && finding.stand_ins.is_empty() {
-        return false;
-    }
-    let items: Option<BTreeSet<Path>> = completed.unclear.iter().map(item_of).collect();
-    items.is_some_and(|items| !concerns_any(finding, &items))
+/// The parts of a completed blueprint about which nothing can be said, because the user did not write them so.
+struct Doubts<'a> {
+    draft: &'a DraftChanges,
+    /// The parts in which a value was left out.
+    unclear_parts: BTreeSet<Path>,
+    /// Whether a value that was left out can cause a finding anywhere.
+    is_all_unclear: bool,
 }
 
-fn item_of(path: &Path) -> Option<Path> {
-    let [Step::Key(section), Step::Key(name), ..] = path.steps() else {
-        return None;
-    };
-    let item = ItemRef::in_section(section, name)?;
-    // The settings of a platform apply to all items on it.
-    (!matches!(item, ItemRef::Platform(_))).then(|| Path::root().key(section).key(name))
+impl<'a> Doubts<'a> {
+    fn of(completed: &'a Loaded) -> Self {
+        let left_out = &completed.draft.left_out;
+        let is_shared = |path: &Path| enclosing_part(path).is_none();
+        // A value that was left out can itself be the reason why the blueprint does not resolve.
+        let may_break_resolution = completed.blueprint.is_none() && !left_out.is_empty();
+        Self {
+            draft: &completed.draft,
+            unclear_parts: left_out
+                .iter()
+                .map(|path| enclosing_part(path).unwrap_or_else(|| path.clone()))
+                .collect(),
+            is_all_unclear: may_break_resolution || left_out.iter().any(is_shared),
+        }
+    }
+
+    /// Whether a finding holds whatever the user will write.
+    fn allow(&self, finding: &Diagnostic) -> bool {
+        // A stand-in can make another field necessary, as `platform: hosts` does for `tls`. Such an error names all
+        // the fields that it depends on.
+        if !finding.stand_ins.is_empty() {
+            return !concerns_any(finding, &self.draft.left_out);
+        }
+        !self.is_all_unclear
+            && !concerns_any(finding, &self.unclear_parts)
+            && !concerns_any(finding, &self.draft.stand_ins)
+    }
+}
+
+/// The part of the blueprint on which a value casts doubt, such as `postgres.main`. `None` if all items depend on it,
+/// as they do on regions and objectives.
+fn enclosing_part(path: &Path) -> Option<Path> {
+    match path.steps() {
+        [Step::Key(section), ..] if matches!(&**section, "dns" | "edge" | "monitoring") => {
+            Some(Path::root().key(section))
+        }
+        [Step::Key(section), Step::Key(name), ..] => {
+            let item = ItemRef::in_section(section, name)?;
+            (!matches!(item, ItemRef::Platform(_))).then(|| Path::root().key(section).key(name))
+        }
+        _ => None,
+    }
 }
 
 fn fault_of(finding: &Diagnostic) -> (String, Place) {

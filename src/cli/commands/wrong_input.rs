@@ -42,7 +42,7 @@ fn reject_foreign(inputs: &[Decoded], fix: String) -> Option<Loaded> {
     let document = Document { sources, root };
     Some(Loaded {
         assumed: Vec::new(),
-        unclear: Vec::new(),
+        draft: crate::blueprint::load::DraftChanges::default(),
         environment: None,
         document,
         blueprint: None,
