@@ -81,7 +81,7 @@ fn the_loss_of_redis_has_a_bound_only_where_something_sets_one() {
     );
     assert_eq!(
         best_and_worst(&derive_row("", "network-partition", REDIS)["loss"]),
-        (0., 5.)
+        (0., 10.3)
     );
 }
 

@@ -277,7 +277,9 @@ pub(crate) fn partition_effect(store: &RedisPart<'_>) -> Effect {
     let what = "the old primary takes writes that are dropped later";
     let timeout = store.spec.node_timeout();
     let dropped = if !store.spec.is_sentinel() {
-        Term::new("dropped-writes", what, Time::up_to(timeout), "nodeTimeout (F-RD-09)")
+        // The old primary stops only when it has noticed that the others are gone, and its timers start with a ping.
+        let time = Time::between(0, RedisTimers::new(&store.spec).detection_millis());
+        Term::new("dropped-writes", what, time, "2 × nodeTimeout + 0.3 s (X-RD-1, X-RD-4)")
             .with_input(&store.field_path("nodeTimeout"), timeout)
     } else if store.spec.min_replicas_to_write() > 0 {
         Term::new(
