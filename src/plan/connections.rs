@@ -43,6 +43,8 @@ pub(crate) struct Connection {
     pub ports: Vec<u16>,
     /// The part of a rendered data store that takes the connection, and its region.
     pub entry: Option<(Kind, String)>,
+    /// The region whose PgBouncer takes the connection. `entry` names only the load balancer of a remote one.
+    pub pool_region: Option<String>,
     /// The Secret with the certificate authority of a data store.
     pub authority: Option<String>,
     /// Whether the other end is a service on Kubernetes that speaks HTTP.
@@ -195,6 +197,7 @@ fn redirect_to_source(blueprint: &Blueprint, cluster: &Postgres, source: &Migrat
     to.namespaces = peers.collect();
     to.ports = route.ports;
     to.entry = None;
+    to.pool_region = None;
 }
 
 /// The connection as it is without `migrateFrom`.
@@ -211,6 +214,7 @@ pub(super) fn connect_after_cutover(blueprint: &Blueprint, region: &Region, need
         router: None,
         ports: Vec::new(),
         entry: None,
+        pool_region: None,
         authority: None,
         speaks_http: false,
     };
@@ -437,6 +441,7 @@ fn connect_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&N
     }
     let part = if pooled { Kind::Pool } else { Kind::front_of(cluster) };
     to.entry = Some((part, region.name.clone()));
+    to.pool_region = pooled.then(|| region.name.clone());
     if cluster.on_kubernetes() {
         let object = cluster.object();
         if pooled {
@@ -469,6 +474,7 @@ fn connect_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&N
 fn connect_cnpg(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, &Postgres), to: &mut Connection) {
     let pooled = calls::through_pool(blueprint, need);
     let primary = &cluster.primary_region;
+    let remote_pool = cluster.pool_endpoint(primary).filter(|_| pooled);
     to.ports = vec![cluster.spec.ports.postgres];
     to.set("PORT", cluster.spec.ports.postgres);
     // The operator's instances and pools always offer TLS.
@@ -484,12 +490,10 @@ fn connect_cnpg(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need,
             },
         );
         to.entry = Some((part, region.name.clone()));
+        to.pool_region = pooled.then(|| region.name.clone());
         to.peer = Peer::Store(part, cluster.object());
-    } else if let Some(host) = cluster
-        .pool_endpoint(primary)
-        .filter(|_| pooled)
-        .or_else(|| cluster.endpoint(primary))
-    {
+    } else if let Some(host) = remote_pool.clone().or_else(|| cluster.endpoint(primary)) {
+        to.pool_region = remote_pool.map(|_| primary.clone());
         to.set("HOST", &host);
         to.entry = Some((Kind::Balancer, primary.clone()));
         to.peer = Peer::Hosts(vec![host]);

@@ -4,6 +4,7 @@ use super::{assess_json, row};
 use crate::support::Shell;
 
 const BASE: &str = include_str!("region.yaml");
+const POOLED_STANDBY: &str = include_str!("pooled_standby.yaml");
 const NODES: &str = "regions: {us-east-1: &n {nodes: {count: 4, cpu: 4, memory: 16Gi}}, eu-west-1: *n}";
 
 fn bound(shell: &Shell, scenario: &str, item: &str) -> serde_json::Value {
@@ -55,4 +56,26 @@ fn an_init_container_needs_room() {
             expected
         );
     }
+}
+
+#[test]
+fn standby_pods_are_clients_of_the_primary_pool() {
+    // Each region opens 200 connections, and the three pools of the primary region take all 400.
+    for (clients, expected) in [(134, "known"), (133, "unbounded")] {
+        let pools = format!("postgres: {{main: {{pool: {{clients: {clients}}}}}}}");
+        let shell = Shell::with_overlay(POOLED_STANDBY, &pools);
+        assert_eq!(bound(&shell, "node-loss", "services.api"), expected, "{clients}");
+        assert_eq!(bound(&shell, "node-loss", "postgres.main"), "known", "{clients}");
+    }
+}
+
+#[test]
+fn standby_pods_without_a_way_to_the_pool_use_up_max_connections() {
+    let shell = Shell::with_overlay(POOLED_STANDBY, "postgres: {main: {crossRegion: {poolEndpoints: null}}}");
+    assert_eq!(bound(&shell, "node-loss", "postgres.main"), "unbounded");
+    // After a promotion they use the pool of their own region.
+    shell
+        .run("assess b.yaml o.yaml --explain region-loss")
+        .prints("postgres.main")
+        .lacks("the limit on the connections of main is exceeded");
 }

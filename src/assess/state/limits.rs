@@ -1,6 +1,6 @@
 //! Finds the limits that a rising load reaches, and the load factor for each (X-K8-14).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::model::{Count, Factor, Limit, Measure, Survival};
 use super::question::Load;
@@ -10,6 +10,7 @@ use super::span::{CountRange, bisect_first};
 use crate::blueprint::budget::{Budget, RESERVED};
 use crate::blueprint::{ItemRef, NeedTarget, Postgres, PostgresRuntime, Service, raw};
 use crate::plan::Kind;
+use crate::plan::calls::through_pool;
 use crate::plan::connections::Connection;
 use crate::plan::workloads::ResourceRequest;
 
@@ -242,7 +243,7 @@ pub(crate) fn capacity_limits(sites: &[&DamagedRegion<'_>], load: Load) -> Vec<L
         limits.extend(
             site.blueprint
                 .clusters_in_use()
-                .filter_map(|cluster| pool_limit(site, cluster, load, scaling)),
+                .filter_map(|cluster| pool_limit(site, sites, cluster, load, scaling)),
         );
     }
     for cluster in sites.iter().take(1).flat_map(|site| site.blueprint.clusters_in_use()) {
@@ -425,24 +426,65 @@ fn node_limit(
     )
 }
 
-const fn is_pooled(connection: &Connection) -> bool {
-    matches!(connection.entry, Some((Kind::Pool, _)))
+/// The region whose pools take a connection that a service opens in `site`, or `None` if it bypasses all pools.
+///
+/// `sites` are the regions that are left. If the primary one is not among them, the first with a copy has replaced it.
+fn pool_region<'a>(
+    site: &DamagedRegion<'_>,
+    sites: &[&DamagedRegion<'a>],
+    cluster: &Postgres,
+    connection: &Connection,
+) -> Option<&'a str> {
+    let left = |name: &str| sites.iter().map(|site| site.name()).find(|left| *left == name);
+    let rendered = connection.pool_region.as_deref();
+    if left(&cluster.primary_region).is_some() {
+        return left(rendered?);
+    }
+
+    let successor = sites.iter().find(|site| cluster.role(site.plan.region).is_some())?;
+    // The services beside the new primary use its pool, even if they bypassed that of the lost region.
+    let is_beside = site.name() == successor.name() && connection.entry.is_some();
+    if is_beside && through_pool(site.blueprint, &connection.need) {
+        return Some(successor.name());
+    }
+    rendered.map(|region| left(region).unwrap_or(successor.name()))
 }
 
-pub(super) fn pooled_services<'a>(site: &DamagedRegion<'a>, cluster: &Postgres) -> impl Iterator<Item = &'a Service> {
-    let reaches = |connection: &Connection| is_pooled(connection) && connection.need.name == cluster.name;
-    site.plan
-        .clients
-        .iter()
-        .filter(move |client| client.connections.iter().any(reaches))
-        .map(|client| client.service)
+/// The services of all `sites` that are clients of the pools in `host`.
+pub(super) fn pooled_services<'a>(
+    host: &DamagedRegion<'_>,
+    sites: &[&DamagedRegion<'a>],
+    cluster: &Postgres,
+) -> Vec<&'a Service> {
+    let mut services = BTreeMap::new();
+    for site in sites {
+        let reaches = |connection: &Connection| {
+            connection.need.name == cluster.name && pool_region(site, sites, cluster, connection) == Some(host.name())
+        };
+        let clients = site.plan.clients.iter();
+        for client in clients.filter(|client| client.connections.iter().any(reaches)) {
+            services.insert(&client.service.name, client.service);
+        }
+    }
+    services.into_values().collect()
 }
 
-pub(super) fn pool_limit(site: &DamagedRegion<'_>, cluster: &Postgres, load: Load, scaling: Scaling) -> Option<Limit> {
+/// The clients of the pools in `site`, from whichever of the `sites` they come.
+pub(super) fn pool_limit(
+    site: &DamagedRegion<'_>,
+    sites: &[&DamagedRegion<'_>],
+    cluster: &Postgres,
+    load: Load,
+    scaling: Scaling,
+) -> Option<Limit> {
     let pools = site.tally(Kind::Pool, &cluster.name)?.running;
     let clients = cluster.spec.pool.clients;
     let mut demand = Demand::new("Σ pods × poolSize", scaling);
-    demand.add_connections(site, cluster, is_pooled);
+    for origin in sites {
+        demand.add_connections(origin, cluster, |connection| {
+            pool_region(origin, sites, cluster, connection) == Some(site.name())
+        });
+    }
     let supply = Supply {
         name: format!("pool clients of {}", cluster.name),
         region: Some(site.name()),
@@ -478,7 +520,7 @@ pub(super) fn connection_limit(
     demand.fixed = pools * size.into() + CountRange::exact(RESERVED);
     for site in sites {
         demand.add_connections(site, cluster, |connection| {
-            !is_pooled(connection) && !reads_copy(site, &connection.need)
+            pool_region(site, sites, cluster, connection).is_none() && !reads_copy(site, &connection.need)
         });
     }
     let field = format!("postgres.{}.parameters.max_connections", cluster.name);

@@ -34,8 +34,10 @@ fn service_items<'a>(services: impl Iterator<Item = &'a Service>) -> Vec<String>
 pub(crate) fn may_fall_short(blueprint: &Blueprint, region: &Region) -> bool {
     let is_tight = |cluster: &Postgres| {
         Budget::of(&blueprint.regions, cluster, &blueprint.services).is_none_or(|budget| {
-            budget.wanted() > budget.most
-                || budget.pooled.iter().filter_map(Share::all).sum::<u64>() > cluster.spec.pool.clients.into()
+            let pooled: u64 = budget.pooled.iter().filter_map(Share::all).sum();
+            // The pods of another region may have no way to a pool. Only the plan tells, so all of them count here.
+            let bypassing = if blueprint.regions.len() > 1 { pooled } else { 0 };
+            budget.wanted() + bypassing > budget.most || pooled > cluster.spec.pool.clients.into()
         })
     };
     region.spec.nodes.is_some() || blueprint.postgres.iter().any(is_tight)
@@ -93,11 +95,13 @@ impl Shortfalls {
     fn add_connections(&mut self, site: &DamagedRegion<'_>, all: &[&DamagedRegion<'_>], load: Load, scaling: Scaling) {
         for cluster in site.blueprint.clusters_in_use() {
             let at = path!["postgres", cluster.name];
-            let pools = pool_limit(site, cluster, load, scaling);
+            let pools = pool_limit(site, all, cluster, load, scaling);
             // Without any pool, the cluster itself is down, and its recovery brings one back.
             if let Some(limit) = pools.filter(|limit| limit.available.least > Some(0)) {
                 let need = limit_requirement(&limit, &at.key("pool").key("clients"), "lower `poolSize`");
-                self.add(&limit, need, || service_items(pooled_services(site, cluster)));
+                self.add(&limit, need, || {
+                    service_items(pooled_services(site, all, cluster).into_iter())
+                });
             }
             let limit = connection_limit(all, cluster, load, scaling);
             let field = at.key("parameters").key("max_connections");
