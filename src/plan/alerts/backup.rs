@@ -4,7 +4,7 @@
 //! tests `absent`.
 
 use super::context::AlertContext;
-use super::model::{AlertRule, TestSeries, Values, constant_series, counter_series};
+use super::model::{AlertRule, LEAD, TestSeries, Values, constant_series};
 use super::postgres::{MonitoredPatroni, concat_series};
 use super::promql::{MetricLabels, MetricScope, labels};
 use super::time::format_seconds;
@@ -134,11 +134,37 @@ impl ArchiveBudget {
     }
 }
 
+const FAILED: &str = "pg_stat_archiver_failed_count";
+const ARCHIVED: &str = "pg_stat_archiver_archived_count";
+const IS_REPLICA: &str = "pg_replication_is_replica";
+/// PostgreSQL tries a segment this often in a row, and then pauses for up to a minute.
+const ARCHIVE_ATTEMPTS: u64 = 3;
+
+/// An expression that is true from a failed upload until the next success.
+///
+/// The exporter has no time of the last failure, so the count of archived segments at that failure stands for it.
+fn last_upload_failed(cluster: &MonitoredPatroni<'_>) -> String {
+    let [failed, archived, is_replica] = [FAILED, ARCHIVED, IS_REPLICA].map(|name| cluster.exporter.metric(name));
+    let scrape = cluster.context.monitoring.interval.go();
+    let failures = format!("{failed} - {failed} offset {scrape}");
+    // Steps of a second add no delay to the page.
+    let unchanged_since =
+        |count: String, window: &str| format!("{archived} == last_over_time((\n    {count}\n  )[{window}:1s])");
+    // The count from before the failure, because one scrape may show both a failure and its successful retry.
+    let no_success = unchanged_since(
+        format!("{archived} offset {scrape}\n    and {failures} > 0"),
+        &cluster.context.rate_window(),
+    );
+    // One scrape may also show the last success and the first failures. If they are a whole series of attempts, they
+    // count until the archiver's pause is over.
+    let gave_up = unchanged_since(format!("{archived}\n    and {failures} >= {ARCHIVE_ATTEMPTS}"), "1m");
+    // A demoted primary has no further success.
+    format!("count((\n  {no_success}\n  or\n  {gave_up}\n) unless on (instance) {is_replica} == 1) > 0")
+}
+
 fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> AlertRule {
     let name = &cluster.spec.name;
-    let window = cluster.context.rate_window();
     let timeout = backup.archive_timeout();
-    let failed = cluster.exporter.metric("pg_stat_archiver_failed_count");
     // A segment is at most archiveTimeout old when its first attempt fails; the longest hold that keeps the sum below
     // the RPO.
     let fits = |hold: &Duration| {
@@ -153,32 +179,36 @@ fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
     let latency = cluster.context.page_latency(held);
     let sum = Duration::from_millis(timeout.millis() + latency.millis());
     let threshold = match rpo {
-        None => "any failure (R-AL-09); no RPO depends on the archive".to_owned(),
+        None => "no success since a failure (R-AL-09); no RPO depends on the archive".to_owned(),
         Some(rpo) if sum.millis() < rpo.millis() => {
             format!(
-                "any failure (R-AL-09); archiveTimeout {timeout:#} + {latency:#} until the page (X-PR-1) = {sum:#} < \
-                 RPO {rpo:#} (R-AL-05)"
+                "no success since a failure (R-AL-09); archiveTimeout {timeout:#} + {latency:#} until the page \
+                 (X-PR-1) = {sum:#} < RPO {rpo:#} (R-AL-05)"
             )
         }
         Some(rpo) => format!(
-            "any failure (R-AL-09); it cannot protect the RPO {rpo:#}: archiveTimeout {timeout:#} + {latency:#} until \
-             the page (X-PR-1) = {sum:#} (R-AL-05)"
+            "no success since a failure (R-AL-09); it cannot protect the RPO {rpo:#}: archiveTimeout {timeout:#} + \
+             {latency:#} until the page (X-PR-1) = {sum:#} (R-AL-05)"
         ),
     };
-    let counting = |by: u64| {
-        let series = |at| {
-            counter_series(
-                cluster.exporter.series("pg_stat_archiver_failed_count", at, &[]),
-                if at == 0 { by } else { 0 },
-            )
+    let with = |failed: Values, archived: Values| {
+        let series = |metric: &str, values: Values| TestSeries {
+            name: cluster.exporter.series(metric, 0, &[]),
+            values,
         };
-        (0..cluster.members).map(series).collect::<Vec<_>>()
+        vec![series(FAILED, failed), series(ARCHIVED, archived)]
     };
+    let once_at = |minute: u64| Values::Changes("0".to_owned(), minute - 1, "1".to_owned());
+    let never = || Values::Constant("0".to_owned());
+    let often = || Values::Grows("2".to_owned());
+    // The hold time of a test begins at this minute.
+    let start = LEAD.minutes();
+    let demoted = cluster.exporter_series(IS_REPLICA, &[1]);
     cluster
         .alert(
             "PostgresArchiveFailing",
             Severity::Critical,
-            format!("max(increase({failed}[{window}])) > 0"),
+            last_upload_failed(cluster),
         )
         .hold(held)
         .annotations(
@@ -187,8 +217,23 @@ fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
              hung command does not count as a failure: PostgresArchiveStopped reports that.",
         )
         .threshold_reason(threshold)
-        .test_fires("it fails again and again", counting(13), MetricLabels::new())
-        .test_silent("it never fails", counting(0))
+        .test_fires("it fails again and again", with(often(), never()), MetricLabels::new())
+        .test_fires(
+            "the failures begin right after a success",
+            with(Values::GrowsFrom(start, ARCHIVE_ATTEMPTS), once_at(start)),
+            MetricLabels::new(),
+        )
+        .test_silent("it never fails", with(never(), often()))
+        .test_silent("a busy primary retries one upload", with(once_at(start), often()))
+        .test_silent(
+            "an idle primary retries one upload",
+            with(once_at(start), once_at(start)),
+        )
+        .test_silent("the retry takes a minute", with(once_at(start - 1), once_at(start)))
+        .test_silent(
+            "the primary was demoted after a failure",
+            concat_series(with(once_at(start), never()), demoted),
+        )
 }
 
 /// Two segments of WAL: once so much was written, one has been completed and handed to the archiver.
@@ -210,7 +255,7 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
     let name = &cluster.spec.name;
     let hold = Duration::from_secs(60);
     let last = cluster.exporter.metric("pg_stat_archiver_last_archive_age");
-    let replica = cluster.exporter.metric("pg_replication_is_replica");
+    let replica = cluster.exporter.metric(IS_REPLICA);
     // Well above the interval of checkpoints (5 min), and above three timeouts.
     let derived = Duration::from_secs((backup.archive_timeout().secs() * 3).max(600));
     let limit = cluster.context.time_threshold("PostgresArchiveStopped", derived);
@@ -256,7 +301,7 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
         (None, Some(rpo)) => format!("{idle}; it cannot protect the RPO {rpo:#} (R-AL-05)"),
         (_, None) => idle,
     };
-    let primary = || cluster.exporter_series("pg_replication_is_replica", &[0, 1]);
+    let primary = || cluster.exporter_series(IS_REPLICA, &[0, 1]);
     let aged = |seconds: &str| {
         concat_series(
             primary(),

@@ -59,6 +59,10 @@ pub(crate) enum Values {
     Constant(String),
     /// A counter from 0 that grows by so much a minute.
     Grows(String),
+    /// A counter that is 0 before a minute, and from then on grows by so much a minute.
+    GrowsFrom(u64, u64),
+    /// A counter that is 0 before a minute, grows by 1 for so many minutes, and then stays.
+    Burst(u64, u64),
     /// The first value for so many minutes, then the second.
     Changes(String, u64, String),
     /// Falls from a value by so much a minute.
@@ -205,6 +209,8 @@ impl Values {
         match self {
             Self::Constant(value) => format!("{value}+0x{minutes}"),
             Self::Grows(by) => format!("0+{by}x{minutes}"),
+            Self::GrowsFrom(at, by) => format!("0+0x{} {by}+{by}x{minutes}", at - 1),
+            Self::Burst(at, length) => format!("0+0x{} 1+1x{} {length}+0x{minutes}", at - 1, length - 1),
             Self::Changes(before, at, after) => format!("{before}+0x{at} {after}+0x{minutes}"),
             Self::Falls(from, by) => format!("{from}-{by}x{minutes}"),
             Self::Ends(value, at) => format!("{value}+0x{at} stale"),

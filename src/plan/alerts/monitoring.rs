@@ -2,21 +2,22 @@
 
 use super::backup::has_pushgateway;
 use super::context::AlertContext;
-use super::model::{AlertRule, TestSeries, constant_series, counter_series};
-use super::promql::{MetricLabels, MetricScope, labels};
+use super::model::{AlertRule, LEAD, TestSeries, Values, constant_series};
+use super::promql::{MetricLabels, MetricScope, format_series, labels};
+use super::time::GROUP_INTERVAL;
 use crate::blueprint::names;
 use crate::blueprint::raw::Severity;
+use crate::blueprint::units::Duration;
 use crate::path;
 use crate::plan::calls::kubernetes_services;
 
 /// The alerts about monitoring itself in a region.
 pub(crate) fn monitoring_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
-    let window = context.rate_window();
     let mut alerts = vec![
-        rule_failure_alert(&window),
+        rule_failure_alert(context),
         alertmanager_missing_alert(),
-        notification_alert(&window),
-        receiver_alert(&window),
+        notification_alert(context),
+        receiver_alert(context),
         reload_alert(),
         alertmanager_metrics_alert(),
     ];
@@ -50,31 +51,65 @@ pub(crate) fn monitoring_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
 }
 
 fn single_series(name: &str, labels: &MetricLabels, value: u64) -> Vec<TestSeries> {
-    vec![constant_series(super::promql::format_series(name, labels), value)]
+    vec![constant_series(format_series(name, labels), value)]
 }
 
-fn rule_failure_alert(window: &str) -> AlertRule {
-    let of_group = labels(&[("rule_group", "a;b")]);
-    let series = |by: u64| {
-        vec![counter_series(
-            super::promql::format_series("prometheus_rule_evaluation_failures_total", &of_group),
-            by,
-        )]
+/// A counter of failed attempts at something that is tried again.
+struct RetriedFailures {
+    alert: &'static str,
+    counter: &'static str,
+    /// The labels of the counter in the tests.
+    labels: MetricLabels,
+    /// The longest time between two attempts.
+    pause: Duration,
+}
+
+impl RetriedFailures {
+    /// Failures that end within so many minutes page nobody.
+    const TOLERATED_MINUTES: u64 = 2;
+
+    /// A page for failures that go on. `condition` gets the window, and its result has the labels `fires`.
+    fn page(&self, context: &AlertContext<'_>, fires: MetricLabels, condition: impl Fn(&str) -> String) -> AlertRule {
+        // The window always holds the scrapes before and after an attempt, even if one scrape is missed.
+        let window = (self.pause.secs() + 3 * context.monitoring.interval.secs())
+            .div_ceil(60)
+            .max(2);
+        // One failure keeps the condition true for a whole window, so the hold must outlast it.
+        let hold = Duration::from_secs((window + Self::TOLERATED_MINUTES).max(5) * 60);
+        let with = |values: Values| {
+            let name = format_series(self.counter, &self.labels);
+            vec![TestSeries { name, values }]
+        };
+        let alert = AlertRule::new(self.alert, Severity::Critical, condition(&format!("{window}m")))
+            .hold(hold)
+            .threshold_reason(format!("failures go on for more than {} min", Self::TOLERATED_MINUTES))
+            .test_fires("each attempt fails", with(Values::Grows("1".to_owned())), fires)
+            .test_silent("none fails", with(Values::Constant("0".to_owned())));
+        // A shorter `for` in the blueprint gives up that tolerance.
+        if context.hold_time(self.alert, hold).millis() < hold.millis() {
+            return alert;
+        }
+
+        // The first failure is at the start of the hold time, and the last one the tolerated time later.
+        let burst = Values::Burst(LEAD.minutes(), Self::TOLERATED_MINUTES + 1);
+        alert.test_silent("the failures end soon", with(burst))
+    }
+}
+
+fn rule_failure_alert(context: &AlertContext<'_>) -> AlertRule {
+    let failures = RetriedFailures {
+        alert: "RuleEvaluationFailing",
+        counter: "prometheus_rule_evaluation_failures_total",
+        labels: labels(&[("rule_group", "a;b")]),
+        // The groups of other systems are counted too, and Prometheus evaluates them once a minute by default.
+        pause: Duration::from_secs(context.monitoring.interval.secs().max(60)),
     };
-    AlertRule::new(
-        "RuleEvaluationFailing",
-        Severity::Critical,
-        format!("sum by (rule_group) (increase(prometheus_rule_evaluation_failures_total[{window}])) > 0"),
-    )
-    .for_minutes(5)
-    .annotations(
+    let condition = |window: &str| format!("sum by (rule_group) (increase({}[{window}])) > 0", failures.counter);
+    failures.page(context, failures.labels.clone(), condition).annotations(
         "A group of rules cannot be evaluated",
         "A rule of {{ $labels.rule_group }} fails, so its alert cannot fire. The usual cause is a join that matches \
          two series.",
     )
-    .threshold_reason("no evaluation fails")
-    .test_fires("each evaluation fails", series(2), of_group.clone())
-    .test_silent("none fails", series(0))
 }
 
 fn alertmanager_missing_alert() -> AlertRule {
@@ -99,55 +134,39 @@ fn alertmanager_missing_alert() -> AlertRule {
     .fires_without_series(MetricLabels::new())
 }
 
-fn notification_alert(window: &str) -> AlertRule {
-    let errors = format!("sum(rate(prometheus_notifications_errors_total[{window}])) > 0");
-    let dropped = format!("sum(rate(prometheus_notifications_dropped_total[{window}])) > 0");
-    let series = |by: u64| {
-        let series_labels = labels(&[("alertmanager", "http://a:9093/api/v2/alerts")]);
-        vec![
-            counter_series(
-                super::promql::format_series("prometheus_notifications_errors_total", &series_labels),
-                by,
-            ),
-            counter_series("prometheus_notifications_dropped_total{}".to_owned(), by),
-        ]
+fn notification_alert(context: &AlertContext<'_>) -> AlertRule {
+    let failures = RetriedFailures {
+        alert: "NotificationsFailing",
+        counter: "prometheus_notifications_errors_total",
+        labels: labels(&[("alertmanager", "http://a:9093/api/v2/alerts")]),
+        // Prometheus sends a firing alert again at the first evaluation after a minute, and Watchdog always fires.
+        pause: Duration::from_secs(60 + context.monitoring.interval.secs()),
     };
-    AlertRule::new(
-        "NotificationsFailing",
-        Severity::Critical,
-        format!("{errors}\nor\n{dropped}"),
-    )
-    .for_minutes(5)
-    .annotations(
+    let condition = |window: &str| {
+        format!(
+            "sum(rate({}[{window}])) > 0\nor\nsum(rate(prometheus_notifications_dropped_total[{window}])) > 0",
+            failures.counter
+        )
+    };
+    failures.page(context, MetricLabels::new(), condition).annotations(
         "Alerts do not reach an Alertmanager",
         "Prometheus cannot deliver to at least one of its Alertmanagers, or drops alerts.",
     )
-    .threshold_reason("no error for five minutes")
-    .test_fires("each send fails", series(1), MetricLabels::new())
-    .test_silent("all arrive", series(0))
 }
 
-fn receiver_alert(window: &str) -> AlertRule {
-    let series_labels = labels(&[("integration", "pagerduty")]);
-    let series = |by: u64| {
-        vec![counter_series(
-            super::promql::format_series("alertmanager_notification_requests_failed_total", &series_labels),
-            by,
-        )]
+fn receiver_alert(context: &AlertContext<'_>) -> AlertRule {
+    let failures = RetriedFailures {
+        alert: "ReceiverFailing",
+        counter: "alertmanager_notification_requests_failed_total",
+        labels: labels(&[("integration", "pagerduty")]),
+        // A request that the receiver refuses, as with a wrong key, is repeated only with the group's next turn.
+        pause: GROUP_INTERVAL,
     };
-    AlertRule::new(
-        "ReceiverFailing",
-        Severity::Critical,
-        format!("sum by (integration) (rate(alertmanager_notification_requests_failed_total[{window}])) > 0"),
-    )
-    .for_minutes(5)
-    .annotations(
+    let condition = |window: &str| format!("sum by (integration) (rate({}[{window}])) > 0", failures.counter);
+    failures.page(context, failures.labels.clone(), condition).annotations(
         "Alertmanager cannot reach a receiver",
         "Notifications through {{ $labels.integration }} fail and do not reach their recipients.",
     )
-    .threshold_reason("no request fails for five minutes")
-    .test_fires("each request fails", series(1), series_labels.clone())
-    .test_silent("none fails", series(0))
 }
 
 fn alertmanager_metrics_alert() -> AlertRule {

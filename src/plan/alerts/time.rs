@@ -9,6 +9,9 @@ pub(crate) const fn group_wait(severity: Severity) -> Duration {
     Duration::from_secs(if matches!(severity, Severity::Critical) { 10 } else { 30 })
 }
 
+/// Alertmanager's `group_interval` (F-PR-05).
+pub(crate) const GROUP_INTERVAL: Duration = Duration::from_secs(300);
+
 /// The assumed delivery time from Alertmanager to a pager.
 pub(crate) const DELIVERY: Duration = Duration::from_secs(30);
 
