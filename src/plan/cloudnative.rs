@@ -277,8 +277,8 @@ pub(super) fn block_prerequisites(blueprint: &Blueprint, cluster: &Postgres) -> 
     if is_monitored && merged.block.spec.at("monitoring.disableDefaultQueries") == true {
         all.push(format!(
             "Remove disableDefaultQueries from the Cluster {object}, or provide the operator's queries backends, \
-             pg_replication, pg_replication_slots, pg_settings, pg_stat_archiver and pg_stat_replication yourself. \
-             Otherwise PostgresLeaderMissing always fires, and no alert reports a failing archive."
+             pg_database, pg_replication, pg_replication_slots, pg_settings, pg_stat_archiver and pg_stat_replication \
+             yourself. Otherwise PostgresLeaderMissing always fires, and no alert reports a failing archive."
         ));
     }
 

@@ -193,6 +193,13 @@ fn an_alert_leads_to_the_page_of_its_cause() {
         ),
         ("EtcdQuorumLost", "postgres-main/us-east-1/primary-lost.md", "redis"),
         ("RedisMemoryHigh", "redis-sessions/eu-west-1/overload.md", "postgres"),
+        ("RedisMemoryRunsOut", "redis-sessions/eu-west-1/overload.md", "postgres"),
+        ("PgbouncerClientsRunOut", "postgres-main/us-east-1/overload.md", "redis"),
+        (
+            "PostgresTransactionIdsRunOut",
+            "postgres-main/us-east-1/overload.md",
+            "redis",
+        ),
         ("StoreDiskFilling", "redis-sessions/us-east-1/full-disk.md", "region-"),
         ("ZoneLost", "zone.md", "region-"),
     ] {

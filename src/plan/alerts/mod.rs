@@ -21,6 +21,7 @@ pub(crate) mod fence;
 pub(crate) mod global;
 mod jobs;
 mod kubernetes;
+pub(crate) mod limits;
 pub(crate) mod model;
 mod monitoring;
 mod postgres;

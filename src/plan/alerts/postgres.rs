@@ -3,6 +3,7 @@
 //! What lags, and what is archived, is in `replication` and `backup`.
 
 use super::context::AlertContext;
+use super::limits::{ClientMetrics, IdMetrics, client_alerts, id_alerts};
 use super::model::{AlertRule, TestSeries, Values, constant_series};
 use super::promql::{MetricLabels, MetricScope, labels};
 use crate::blueprint::raw::{CrossRegionMode, Replication, Severity};
@@ -75,7 +76,12 @@ impl<'a> MonitoredPatroni<'a> {
 
     /// An alert about this cluster.
     pub(crate) fn alert(&self, name: &'static str, severity: Severity, expr: String) -> AlertRule {
-        AlertRule::new(name, severity, expr).about(self.labels.clone(), &self.origin)
+        self.adopt(AlertRule::new(name, severity, expr))
+    }
+
+    /// Makes an alert one about this cluster.
+    fn adopt(&self, alert: AlertRule) -> AlertRule {
+        alert.about(self.labels.clone(), &self.origin)
     }
 
     /// The metric that marks synchronous standbys, and their declared number.
@@ -179,8 +185,10 @@ pub(crate) fn postgres_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
         alerts.extend(member_alerts(&cluster));
         alerts.extend(state_alerts(&cluster));
         alerts.push(connections_alert(&cluster));
+        alerts.extend(transaction_id_alerts(&cluster));
         if cluster.spec.has_pool() {
             alerts.extend(pool_alerts(&cluster));
+            alerts.extend(pool_client_alerts(&cluster));
         }
         // On Kubernetes without an image of HAProxy Patroni's role label leads to the primary.
         if cluster.spec.has_router() {
@@ -457,6 +465,29 @@ fn connections_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
         .threshold_reason("80 % of max_connections (X-PG-6)")
         .test_fires("85 of 100", with(85), labels(&[("instance", &instance)]))
         .test_silent("9 of 100", with(9))
+}
+
+/// A standby region has the same ids, and cannot vacuum.
+fn transaction_id_alerts(cluster: &MonitoredPatroni<'_>) -> [AlertRule; 3] {
+    let metrics = IdMetrics {
+        scope: &cluster.exporter,
+        // Despite their names, both count ids.
+        transaction_age: "pg_database_wraparound_age_datfrozenxid_seconds",
+        multixact_age: "pg_database_wraparound_age_datminmxid_seconds",
+        up: "pg_up",
+        remedy: "Restart the exporters with the rendered flag --collector.database_wraparound.",
+    };
+    id_alerts(cluster.spec, &metrics).map(|alert| cluster.in_writer_region(cluster.adopt(alert)))
+}
+
+fn pool_client_alerts(cluster: &MonitoredPatroni<'_>) -> [AlertRule; 2] {
+    let metrics = ClientMetrics {
+        scope: &cluster.context.pool_scope(cluster.spec),
+        label: "instance",
+        used: "pgbouncer_used_clients",
+        limit: Some("pgbouncer_config_max_client_connections"),
+    };
+    client_alerts(cluster.spec, &metrics).map(|alert| cluster.adopt(alert))
 }
 
 fn pool_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {

@@ -15,6 +15,9 @@ use crate::path;
 use crate::plan::alert_timing;
 use crate::plan::platform::namespaced_kubectl;
 
+const USED_MEMORY: &str = "redis_memory_used_bytes";
+const MAX_MEMORY: &str = "redis_memory_max_bytes";
+
 /// One cluster in a region.
 struct MonitoredRedis<'a> {
     context: AlertContext<'a>,
@@ -44,6 +47,18 @@ impl MonitoredRedis<'_> {
         let series =
             |(at, node)| constant_series(self.scope.series("redis_instance_info", at, &[("role", role(node))]), 1);
         self.nodes.iter().enumerate().map(series).collect()
+    }
+
+    /// The memory of the first node, with so many bytes in use.
+    fn memory_series(&self, used: u64) -> Vec<TestSeries> {
+        vec![
+            constant_series(self.scope.series(USED_MEMORY, 0, &[]), used),
+            constant_series(self.scope.series(MAX_MEMORY, 0, &[]), self.spec.spec.memory.get()),
+        ]
+    }
+
+    const fn evicts_any_key(&self) -> bool {
+        matches!(self.spec.eviction, Eviction::AllkeysLru | Eviction::AllkeysLfu)
     }
 
     fn instance_labels(&self, at: usize) -> MetricLabels {
@@ -83,6 +98,7 @@ pub(crate) fn redis_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<S
         }
         if spec.spec.is_standalone() {
             alerts.extend([server_down_alert(&cluster), memory_alert(&cluster)]);
+            alerts.extend(memory_page(&cluster));
             alerts.extend(persistence_alerts(&cluster));
             continue;
         }
@@ -101,6 +117,7 @@ pub(crate) fn redis_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<S
             alerts.extend(replica_alerts(&cluster));
         }
         alerts.push(memory_alert(&cluster));
+        alerts.extend(memory_page(&cluster));
         alerts.extend(persistence_alerts(&cluster));
     }
     (alerts, remarks)
@@ -445,25 +462,17 @@ fn replica_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
 }
 
 fn memory_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
-    let used = cluster.scope.metric("redis_memory_used_bytes");
-    let most = cluster.scope.metric("redis_memory_max_bytes");
+    let used = cluster.scope.metric(USED_MEMORY);
+    let most = cluster.scope.metric(MAX_MEMORY);
     let bytes = cluster.spec.spec.memory.get();
-    let with = |used: u64| {
-        concat_series(
-            vec![constant_series(
-                cluster.scope.series("redis_memory_used_bytes", 0, &[]),
-                used,
-            )],
-            vec![constant_series(
-                cluster.scope.series("redis_memory_max_bytes", 0, &[]),
-                bytes,
-            )],
-        )
-    };
     // A cache that may evict any key is meant to be full. Only the buffers that eviction ignores take it further.
-    let evicts_any_key = matches!(cluster.spec.eviction, Eviction::AllkeysLru | Eviction::AllkeysLfu);
-    let stays_full = evicts_any_key && cluster.spec.spec.usage() == Usage::Cache;
-    let percent: u32 = if stays_full { 120 } else { 90 };
+    let stays_full = cluster.evicts_any_key() && cluster.spec.spec.usage() == Usage::Cache;
+    let percent: u32 = match cluster.spec.eviction {
+        // This leaves time to act before the page.
+        Eviction::Noeviction => 80,
+        _ if stays_full => 120,
+        _ => 90,
+    };
     let state = if stays_full {
         "exceeds its memory"
     } else {
@@ -486,10 +495,58 @@ fn memory_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
         .threshold_reason(format!("{percent} % of redis.{}.memory", cluster.name()))
         .test_fires(
             "above the threshold",
-            with(bytes / 100 * u64::from(percent + 5)),
+            cluster.memory_series(bytes / 100 * u64::from(percent + 5)),
             cluster.instance_labels(0),
         )
-        .test_silent("normal use", with(if stays_full { bytes } else { bytes / 100 }))
+        .test_silent(
+            "normal use",
+            cluster.memory_series(if stays_full { bytes } else { bytes / 100 }),
+        )
+}
+
+/// The page before a Redis refuses writes. One that may evict any key never does.
+fn memory_page(cluster: &MonitoredRedis<'_>) -> Option<AlertRule> {
+    const BUFFERS: &str = "redis_mem_not_counted_for_eviction_bytes";
+    const EXPIRING: &str = "redis_db_keys_expiring";
+    if cluster.evicts_any_key() {
+        return None;
+    }
+
+    let scope = &cluster.scope;
+    // Redis does not count the buffers for replicas and the disk against its limit, and a full sync fills them.
+    let mut expr = format!(
+        "({} - {})\n/ ({} > 0)\n> 0.95",
+        scope.metric(USED_MEMORY),
+        scope.metric(BUFFERS),
+        scope.metric(MAX_MEMORY)
+    );
+    let evicts_expiring_keys = cluster.spec.eviction != Eviction::Noeviction;
+    if evicts_expiring_keys {
+        expr = format!("{expr}\nunless on (instance)\n{} > 0", scope.metric(EXPIRING));
+    }
+    let share = |percent: u64| cluster.spec.spec.memory.get() / 100 * percent;
+    let with = |used: u64, buffers: u64| {
+        let uncounted = constant_series(scope.series(BUFFERS, 0, &[]), share(buffers));
+        concat_series(cluster.memory_series(share(used)), vec![uncounted])
+    };
+    let alert = cluster
+        .alert("RedisMemoryRunsOut", Severity::Critical, expr)
+        .for_minutes(1)
+        .annotations(
+            format!("Redis {} is about to refuse writes", cluster.name()),
+            "{{ $labels.instance }} has used 95 % of maxmemory, and has no key that it may evict. At the limit, \
+             every write that needs memory fails with OOM.",
+        )
+        .threshold_reason(format!("95 % of redis.{}.memory", cluster.name()))
+        .test_fires("it is nearly full", with(97, 0), cluster.instance_labels(0))
+        .test_silent("there is room", with(93, 0))
+        .test_silent("buffers take the memory", with(97, 20));
+    if !evicts_expiring_keys {
+        return Some(alert);
+    }
+
+    let expiring = constant_series(scope.series(EXPIRING, 0, &[("db", "db0")]), 10);
+    Some(alert.test_silent("it can evict keys", concat_series(with(97, 0), vec![expiring])))
 }
 
 fn persistence_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {

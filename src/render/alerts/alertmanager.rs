@@ -11,7 +11,8 @@ use crate::blueprint::raw::{Monitoring, Operations, SecretRef, Severity};
 use crate::blueprint::units::Duration;
 use crate::plan::alerts::drills::IN_PROGRESS;
 use crate::plan::alerts::global::{WATCHDOG, federated_regions};
-use crate::plan::alerts::time::group_wait;
+use crate::plan::alerts::limits;
+use crate::plan::alerts::time::{GROUP_INTERVAL, group_wait};
 use crate::plan::paging;
 
 /// The configuration, for the template.
@@ -311,7 +312,7 @@ fn route_tree(
         "receiver": NULL_RECEIVER,
         "group_by": ["alertname", "system", "region", "cluster", "service"],
         "group_wait": "30s",
-        "group_interval": "5m",
+        "group_interval": GROUP_INTERVAL.go(),
         "repeat_interval": "12h",
         "routes": routes,
     })
@@ -333,7 +334,7 @@ const IN_SERVICE: &[&str] = &["system", "region", "service"];
 
 /// Inhibition is by alert name, never by severity. An overdue backup or snapshot must mute nothing, and a paging alert
 /// is muted only if its cause already pages the same person.
-const CAUSES: [InhibitSource; 16] = [
+const CAUSES: [InhibitSource; 19] = [
     InhibitSource {
         comment: "If a Prometheus cannot be scraped, its dead-man's switch is missing too.",
         name: "RegionMonitoringDown",
@@ -386,6 +387,24 @@ const CAUSES: [InhibitSource; 16] = [
         name: "StoreDiskNearlyFull",
         mutes: &["StoreDiskFilling"],
         equal_labels: IN_PART,
+    },
+    InhibitSource {
+        comment: "The page about transaction ids mutes their warning.",
+        name: limits::IDS_RUN_OUT,
+        mutes: &[limits::IDS_HIGH],
+        equal_labels: IN_CLUSTER,
+    },
+    InhibitSource {
+        comment: "The page about a pool's clients mutes their warning.",
+        name: limits::CLIENTS_RUN_OUT,
+        mutes: &[limits::CLIENTS_HIGH],
+        equal_labels: IN_CLUSTER,
+    },
+    InhibitSource {
+        comment: "The page about the memory of a Redis mutes its warning.",
+        name: "RedisMemoryRunsOut",
+        mutes: &["RedisMemoryHigh"],
+        equal_labels: IN_CLUSTER,
     },
     InhibitSource {
         comment: "If the leader is missing, members are missing too, and the routers find no primary.",

@@ -11,7 +11,7 @@ use super::system::applicable_scenarios;
 use crate::blueprint::{Blueprint, Region, names};
 use crate::diagnostics::facts::without_fact_ids;
 use crate::path;
-use crate::plan::alerts::{Topic, fence};
+use crate::plan::alerts::{Topic, fence, limits};
 use crate::render::{Family, Jobs};
 
 /// The runbook data of one topic's alerts, by name. It is small, so the topic can be dropped.
@@ -93,7 +93,8 @@ fn alert_scenario(alert: &str, topic: &str) -> Option<RunbookScenario> {
         ("ProviderCopyLag", _) => scenario::REPLICA,
         (_, "providers") => scenario::PRIMARY,
         ("ZoneLost" | "NodeNotReady" | "PodsUnschedulable", _) => scenario::ZONE,
-        ("PostgresConnectionsHigh" | "RedisMemoryHigh", _) => scenario::OVERLOAD,
+        ("PostgresConnectionsHigh" | "RedisMemoryHigh" | "RedisMemoryRunsOut", _) => scenario::OVERLOAD,
+        (limits::IDS_HIGH | limits::IDS_RUN_OUT | limits::IDS_UNKNOWN, _) => scenario::OVERLOAD,
         _ if alert.starts_with("LatencyBudget") => scenario::OVERLOAD,
         _ if alert.starts_with("Pgbouncer") || alert.starts_with("Autoscaler") => scenario::OVERLOAD,
         _ if alert.starts_with("Restore") => scenario::BACKUPS,

@@ -52,7 +52,8 @@ scenarios! {
     REPLICA, stores, "replica-lost", "A replica is lost or behind",
     "Writes work, but a replica is down or returns old data.";
     CORRUPTION, stores, "data-corruption", "Data is wrong or gone", "Data was deleted, overwritten or damaged.";
-    OVERLOAD, stores, "overload", "The load is too high", "Answers are slow. Connections or memory run out.";
+    OVERLOAD, stores, "overload", "The load is too high",
+    "Answers are slow. Connections, memory or transaction ids run out.";
     SERVICE, system, "service-down", "A service fails", "Clients get errors or no answer, and you do not know why.";
     DEGRADED, system, "degraded", "The system runs degraded",
     "A fallback is in use, a switch is on, or you want to turn one on.";

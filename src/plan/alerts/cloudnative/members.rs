@@ -1,6 +1,7 @@
 //! The primary, the members, their connections, the pool, and the operator itself.
 
 use super::super::context::AlertContext;
+use super::super::limits::{ClientMetrics, IdMetrics, client_alerts, id_alerts};
 use super::super::model::{AlertRule, LEAD, TestSeries, Values, constant_series};
 use super::super::postgres::concat_series;
 use super::super::promql::{MetricLabels, labels};
@@ -18,10 +19,12 @@ pub(crate) fn member_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
             server_down_alert(&cluster),
             connections_alert(&cluster),
         ]);
+        all.extend(transaction_id_alerts(&cluster));
         all.extend(sync_standby_alert(&cluster));
         all.extend((cluster.scope.instance_count() > 1).then(|| failover_alert(&cluster)));
         if cluster.spec.has_pool() {
             all.extend(pool_alerts(&cluster));
+            all.extend(pool_client_alerts(&cluster));
         }
         all.extend((at == 0).then(|| operator_alert(&cluster)));
     }
@@ -165,6 +168,28 @@ fn connections_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
         .threshold_reason("95 % of max_connections: full pools alone may take all but 8 connections (X-PG-6)")
         .test_fires("nearly all are open", with(98), cluster.pod_label(0))
         .test_silent("half are open", with(50))
+}
+
+/// A standby region has the same ids, and cannot vacuum.
+fn transaction_id_alerts(cluster: &MonitoredCnpg<'_>) -> [AlertRule; 3] {
+    let metrics = IdMetrics {
+        scope: &cluster.scope,
+        transaction_age: "cnpg_pg_database_xid_age",
+        multixact_age: "cnpg_pg_database_mxid_age",
+        up: UP,
+        remedy: "The Cluster needs pg_database, one of the operator's default queries.",
+    };
+    id_alerts(cluster.spec, &metrics).map(|alert| cluster.in_writer_region(cluster.adopt(alert)))
+}
+
+fn pool_client_alerts(cluster: &MonitoredCnpg<'_>) -> [AlertRule; 2] {
+    let metrics = ClientMetrics {
+        scope: &cluster.context.pool_scope(cluster.spec),
+        label: "pod",
+        used: "cnpg_pgbouncer_lists_used_clients",
+        limit: None,
+    };
+    client_alerts(cluster.spec, &metrics).map(|alert| cluster.adopt(alert))
 }
 
 fn pool_alerts(cluster: &MonitoredCnpg<'_>) -> Vec<AlertRule> {

@@ -108,7 +108,12 @@ impl<'a> MonitoredCnpg<'a> {
     }
 
     fn alert(&self, name: &'static str, severity: Severity, expr: String) -> AlertRule {
-        AlertRule::new(name, severity, expr).about(
+        self.adopt(AlertRule::new(name, severity, expr))
+    }
+
+    /// Makes an alert one about this cluster.
+    fn adopt(&self, alert: AlertRule) -> AlertRule {
+        alert.about(
             self.context.store_labels("postgres", &self.spec.name),
             &path!["postgres", &self.spec.name],
         )
