@@ -618,7 +618,7 @@ fn duplicate_key_error(name: &str, key_span: Span, entries: &[Entry]) -> Diagnos
     let problem = Diagnostic::error("BP002", Place::Span(key_span), title)
         .because("YAML readers disagree on which of the two counts")
         .fix(parent.map_or_else(
-            || "keep one of them".to_owned(),
+            || "keep one of them, or merge the two".to_owned(),
             |parent| {
                 format!(
                     "if it belongs to `{}`, indent it; otherwise keep one of them",

@@ -334,6 +334,16 @@ fn a_contradiction_hides_only_the_errors_of_its_own_item() {
 }
 
 #[test]
+fn an_invalid_image_is_not_also_missing() {
+    Shell::with_blueprint(&format!(
+        "{HEAD}postgres: {{main: {{image: example.com/patroni, pool: {{image: example.com/pool}}}}}}\n"
+    ))
+    .run("check b.yaml")
+    .prints("error[BP019]")
+    .lacks("BP041");
+}
+
+#[test]
 fn an_unknown_key_hides_no_error() {
     draft_with_service("flavour: mild")
         .run("check b.yaml")

@@ -146,7 +146,9 @@ impl Resolver<'_> {
                 .rests_on(at.key("pool").key("kind"))
                 .because("no project publishes a suitable image, so you must build your own")
                 .fix(fix);
-            let with_image = |problem: Diagnostic, path: &Path| problem.stand_in(path.clone(), STAND_IN_IMAGE);
+            let with_image = |problem: Diagnostic, path: &Path| {
+                problem.stand_in(path.clone(), STAND_IN_IMAGE).rests_on(path.clone())
+            };
             self.problems.push(paths.into_iter().fold(problem, with_image));
         }
         if spec.storage.is_none() {

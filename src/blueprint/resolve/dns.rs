@@ -60,6 +60,14 @@ fn missing_balancer(spec: &raw::Blueprint, region: &Region, region_count: usize,
     problem.fix(fix)
 }
 
+/// It is only a warning, because an empty `records` is also the way to delete the last record.
+fn missing_records() -> Diagnostic {
+    Diagnostic::warning("BP137", Place::Key(path!["dns"]), "`dns` has no records")
+        .rests_on(path!["dns", "records"])
+        .because("hagen creates no name for the public services, so DNS does not fail over")
+        .fix("add `records: {api: {routing: simple}}`, with the label of each public host, or leave `dns` out")
+}
+
 /// The error for a load balancer whose hosted zone hagen cannot look up.
 fn unknown_hosted_zone(region: &Region) -> Diagnostic {
     let at = path!["regions", &region.name];
@@ -99,6 +107,10 @@ impl Resolver<'_> {
             if record.routing == raw::Routing::Geolocation {
                 self.check_geolocation(label);
             }
+        }
+        let is_public = |service: &raw::Service| service.exposure == raw::Exposure::Public;
+        if dns.records.is_empty() && spec.services.values().any(is_public) {
+            self.problems.push(missing_records());
         }
         self.check_load_balancers();
         self.check_dns_limits();

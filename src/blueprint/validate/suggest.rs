@@ -9,7 +9,7 @@ use crate::document::node::{Entry, Node};
 use crate::document::{Path, Step, alike};
 
 /// Terms of other systems with hagen's equivalents. A pair applies only where the equivalent is valid.
-const SYNONYMS: [(&str, &str); 47] = [
+const SYNONYMS: [(&str, &str); 48] = [
     ("amazon", "aws"),
     ("auto", "automatic"),
     ("bucketname", "bucket"),
@@ -42,6 +42,7 @@ const SYNONYMS: [(&str, &str); 47] = [
     ("minreplicas", "min"),
     ("nodes", "members"),
     ("passive", "secondary"),
+    ("public", "exposure"),
     ("path", "http"),
     ("periodseconds", "period"),
     ("private", "internal"),

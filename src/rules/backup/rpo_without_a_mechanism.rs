@@ -66,6 +66,12 @@ const UNSEEN_BACKUPS: &str = "its backups may be configured elsewhere, or be cop
 
 fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let has_any_rpo = declares_any_rpo(blueprint);
+    // BK004 would follow a destination that is lost with the region.
+    let place = if blueprint.regions.len() > 1 {
+        " that is outside the primary region"
+    } else {
+        ""
+    };
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         let at = path!["postgres", cluster.name];
         let target = scenario_target(blueprint, cluster, ObjectiveKind::Rpo, Scenario::DataCorruption);
@@ -74,7 +80,8 @@ fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<D
         // Without a target, the finding is about the missing RPO, which is certain.
         let is_in_doubt = target.is_some() && merged.keeps(KeptGroup::Settings);
 
-        let mut finding = check_store(&at, &cluster.name, target, has_backup, has_any_rpo, POSTGRES_FIX);
+        let fix = format!("{POSTGRES_FIX}{place}");
+        let mut finding = check_store(&at, &cluster.name, target, has_backup, has_any_rpo, &fix);
         if is_in_doubt {
             finding = finding.map(|found| doubted(found, UNSEEN_BACKUPS));
         }
@@ -90,7 +97,7 @@ fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<D
             Usage::Cache | Usage::Pubsub => false,
         };
         if kept {
-            let fix = redis_fix(&redis, target.as_ref());
+            let fix = redis_fix(&redis, target.as_ref(), place);
             let has_backup = redis.spec.backup.is_some();
             findings.extend(check_store(&at, &redis.name, target, has_backup, has_any_rpo, &fix));
         }
@@ -105,13 +112,13 @@ fn is_loss_accepted(blueprint: &Blueprint, redis: &Redis) -> bool {
 }
 
 /// Advises a schedule that meets the target, so that BK003 does not follow.
-fn redis_fix(redis: &SystemPart<'_, Redis>, target: Option<&ScenarioTarget>) -> String {
+fn redis_fix(redis: &SystemPart<'_, Redis>, target: Option<&ScenarioTarget>, place: &str) -> String {
     let room = target.map(|target| figures::room_between_snapshots(redis, target.time));
     match room.and_then(verdict::slowest_schedule_within) {
-        Some(cron) => format!("add `backup: {{snapshot: {cron:?}, to: [backup.NAME]}}`, {WITH_DESTINATION}"),
+        Some(cron) => format!("add `backup: {{snapshot: {cron:?}, to: [backup.NAME]}}`, {WITH_DESTINATION}{place}"),
         None => format!(
             "add `backup: {{snapshot: \"*/30 * * * *\", to: [backup.NAME]}}` and `objectives: {{rpo: 1h}}`, \
-             {WITH_DESTINATION}; no snapshots can meet the current RPO"
+             {WITH_DESTINATION}{place}; no snapshots can meet the current RPO"
         ),
     }
 }
