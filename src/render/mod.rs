@@ -27,6 +27,7 @@ mod machines;
 mod manifest;
 pub(crate) mod migrate;
 pub(crate) mod omission;
+pub(crate) mod open_files;
 mod patch;
 pub(crate) mod patroni;
 pub(crate) mod recovery;

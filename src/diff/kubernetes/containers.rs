@@ -13,6 +13,7 @@ use crate::knowledge::image::image_program;
 use crate::knowledge::image_versions::{suggested_postgres_major, tag_numbers};
 use crate::knowledge::redis_files::find_fork_conflict;
 use crate::kubernetes::tree::array_or_empty;
+use crate::render::open_files::{POOLER_COMMAND, WITH_RAISED_LIMIT};
 
 /// The fields of a pod that decide where it runs and how it stops, but not what it does.
 const PLACEMENT: [&str; 10] = [
@@ -131,8 +132,20 @@ fn rate_container_field(field: &ChangedField<'_>, keys: &[&str], restart: RiskRa
         ["volumeMounts"] if field.after["readOnly"] == true || field.before["readOnly"] == true => Some(restart),
         ["env", ..] => rate_variable(field, field.item_of("env")?, restart),
         ["command"] if field.subject.part == Some(StorePart::Etcd) => rate_etcd_flags(field, restart),
+        ["command"] if field.item_of("containers") == Some("pgbouncer") => {
+            (pool_program(field.before) == pool_program(field.after)).then_some(restart)
+        }
         _ => None,
     }
+}
+
+/// What a pool's container runs, whatever its limit of open files.
+fn pool_program(command: &Value) -> Vec<&str> {
+    if command.is_null() {
+        return POOLER_COMMAND.into();
+    }
+    let words: Vec<&str> = array_or_empty(command).iter().filter_map(Value::as_str).collect();
+    words.strip_prefix(&WITH_RAISED_LIMIT).unwrap_or(&words).to_vec()
 }
 
 /// Rates an image that cannot start on the data of the deployed image.
@@ -196,6 +209,8 @@ fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> O
         }
         "APPLICATION_DATABASE" => other_database(),
         "APPLICATION_USER" => renamed_role_rating(),
+        // etcd reads it only without data. A fixed `existing` would let an empty member start under its former id.
+        "ETCD_INITIAL_CLUSTER_STATE" if field.after != "existing" => restart,
         "BIN" | "SOURCES" | "PUSH" | "MONITORING_PASSWORD" => restart,
         _ if name.starts_with("METRIC_") || name.ends_with("_CONNECT_ADDRESS") => restart,
         // The configuration that uses a new credential has a rating of its own.

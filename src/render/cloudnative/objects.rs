@@ -15,6 +15,7 @@ use crate::plan::Kind;
 use crate::render::kubernetes::common::{self, ObjectLabels};
 use crate::render::kubernetes::fence::{FenceObjects, GuardedDatabase, GuardedPool};
 use crate::render::kubernetes::{flows, stores};
+use crate::render::open_files;
 use crate::render::patroni::versions::prepared_statements;
 use crate::render::{ArtifactKind, Jobs};
 
@@ -45,6 +46,8 @@ struct CnpgPooler {
     selector: ObjectLabels,
     replicas: u32,
     image: String,
+    /// Empty if the operator's own command will do.
+    command: Vec<String>,
     resources: Value,
     mode: raw::PoolMode,
     size: String,
@@ -129,7 +132,12 @@ fn guarded_database<'a>(site: &CnpgSite<'a>) -> GuardedDatabase<'a> {
 fn build_pooler(site: &CnpgSite<'_>) -> CnpgPooler {
     let spec = &site.cluster.spec;
     let selector = site.cluster.operator_selector(true);
+    let mut command = open_files::raise_limit_for(&spec.pool);
+    if !command.is_empty() {
+        command.extend(open_files::POOLER_COMMAND.map(str::to_owned));
+    }
     CnpgPooler {
+        command,
         name: site.cluster.pool_object(),
         labels: site.labels(common::POOL),
         inherited: site.inherited_labels(),

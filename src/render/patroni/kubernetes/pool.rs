@@ -11,6 +11,7 @@ use crate::render::Jobs;
 use crate::render::kubernetes::common;
 use crate::render::kubernetes::fence::{FenceObjects, GuardedDatabase, GuardedPool};
 use crate::render::kubernetes::stores;
+use crate::render::open_files;
 use crate::render::patroni::{dcs, versions};
 
 /// The time for which a Service may still route to a terminating pod.
@@ -119,15 +120,17 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
         fence.as_ref().map(|_| fence::SIDECAR),
     ];
     let metrics: Vec<(&str, bool)> = ports.into_iter().flatten().map(|port| (port, false)).collect();
+    let mut command = open_files::raise_limit_for(&spec.pool);
+    command.extend(site::with_certificate_reload(
+        site,
+        jobs,
+        Reload::Hangup,
+        &["pgbouncer", "/etc/pgbouncer/pgbouncer.ini"],
+    ));
     let context = PgbouncerObjects {
         replicas: spec.pool.replicas,
         image: site.blueprint.image_in(site.region, image.as_str()),
-        command: site::with_certificate_reload(
-            site,
-            jobs,
-            Reload::Hangup,
-            &["pgbouncer", "/etc/pgbouncer/pgbouncer.ini"],
-        ),
+        command,
         port: spec.pool.port,
         traffic_distribution: common::pool_distribution(site.blueprint, site.region, site.cluster),
         digest: site::config_digest(&config),
