@@ -17,6 +17,15 @@ pub(crate) fn parse_config(text: &str) -> Option<Value> {
     parse_yaml(text).map(without_nulls)
 }
 
+/// Whether both commands call pgBackRest with the same options, whatever runs around it.
+fn reads_same_archive(edit: &SettingEdit<'_>) -> bool {
+    fn options(command: Option<&Value>) -> Option<&str> {
+        let (_, call) = command?.as_str()?.split_once("pgbackrest --")?;
+        Some(call.split_once(" archive-get")?.0)
+    }
+    options(edit.before).is_some_and(|before| options(edit.after) == Some(before))
+}
+
 /// Patroni takes a null for an absent setting.
 pub(crate) fn without_nulls(config: Value) -> Value {
     let Value::Object(group) = config else { return config };
@@ -174,6 +183,10 @@ pub(crate) fn rate_dynamic_setting(edit: &SettingEdit<'_>) -> Option<RiskRating>
         ["postgresql", "recovery_conf", "restore_command"] | ["postgresql", "pgbackrest"] if edit.is_removed() => {
             RiskRating::new(Risk::DataLoss, "members can no longer recover from the archive")
         }
+        ["postgresql", "recovery_conf", "restore_command"] if reads_same_archive(edit) => RiskRating::new(
+            Risk::Reload,
+            "standbys read the same archive as before; Patroni restarts those of PostgreSQL 13, and reloads newer ones",
+        ),
         ["postgresql", "create_replica_methods" | "basebackup"] => {
             RiskRating::new(Risk::Reload, "the change applies when the next replica is created")
         }

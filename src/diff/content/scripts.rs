@@ -41,6 +41,7 @@ const ROLES: [(ScriptRole, &str); 5] = [
         ScriptRole::ByHand,
         "secrets/secrets cloudnative-pg/move machines/pack patroni/hosts/hold patroni/hosts/hold-clients \
          patroni/hosts/restart patroni/kubernetes/look patroni/kubernetes/roll \
+         patroni/hosts/rejoin-etcd patroni/kubernetes/rejoin-etcd \
          patroni/hosts/promote patroni/hosts/recover patroni/hosts/start-over patroni/hosts/upgrade-major \
          patroni/kubernetes/recover patroni/kubernetes/switchover patroni/login patroni/subscriber redis/restore \
          redis/load-users redis/users redis/roll redis/secrets redis/sentinel/restore \
@@ -52,7 +53,7 @@ const ROLES: [(ScriptRole, &str); 5] = [
         "cloudnative-pg/verify/verify dns/apply fence/fence kubernetes/release machines/install patroni/hosts/backup \
          patroni/hosts/backup-server patroni/hosts/first-boot patroni/hosts/keepalived patroni/hosts/router-check \
          patroni/hosts/verify-backup patroni/kubernetes/job-versions patroni/kubernetes/start \
-         patroni/kubernetes/verify patroni/settings patroni/subscribe \
+         patroni/kubernetes/verify patroni/fetch-wal patroni/settings patroni/subscribe \
          redis/bootstrap redis/certificates redis/failback redis/handover \
          redis/standalone/cli redis/standalone/probe redis/standalone/start \
          redis/probe redis/restart redis/start redis/sentinel/bootstrap redis/sentinel/failback \

@@ -5,6 +5,7 @@
 
 use serde_json::{Map, Value, json};
 
+use super::fetch_wal;
 use crate::blueprint::postgres_settings::max_slot_wal_size;
 use crate::blueprint::raw::{CrossRegionMode, Replication};
 use crate::blueprint::units::Bytes;
@@ -22,6 +23,9 @@ pub(crate) const MONITORING: &str = names::SQL_ROLES[3];
 pub(crate) const REST_USER: &str = "patroni";
 /// The publication that subscribing regions read.
 pub(crate) const PUBLICATION: &str = "hagen";
+
+/// Where a member's pod has its configuration and scripts.
+const POD_CONFIG_DIR: &str = "/etc/patroni";
 
 /// The platform-specific inputs of the DCS configuration.
 pub(crate) struct DcsInputs<'a> {
@@ -97,7 +101,7 @@ fn postgresql_section(inputs: &DcsInputs<'_>) -> Value {
     {
         section.insert(
             "recovery_conf".into(),
-            json!({ "restore_command": restore_command(command) }),
+            json!({ "restore_command": fetch_wal::restore_command(POD_CONFIG_DIR, command) }),
         );
     }
     section.insert("parameters".into(), server_parameters(inputs).into());
@@ -222,11 +226,6 @@ fn parameter_value(text: &str) -> Value {
 
 pub(crate) fn archive_command(pgbackrest: &str) -> String {
     format!("{pgbackrest} archive-push \"%p\"")
-}
-
-/// Fetches WAL that the primary no longer has.
-pub(crate) fn restore_command(pgbackrest: &str) -> String {
-    format!("{pgbackrest} archive-get %f \"%p\"")
 }
 
 /// The WAL kept regardless of slots, for a rewind after a failover.

@@ -4,6 +4,7 @@
 
 pub(crate) mod dcs;
 pub(crate) mod drill;
+mod fetch_wal;
 pub(crate) mod hosts;
 mod kubernetes;
 mod login;

@@ -10,6 +10,7 @@ use crate::blueprint::{Member, PostgresRole, names};
 use crate::plan::address::host_port;
 use crate::render::ArtifactKind;
 use crate::render::patroni::dcs;
+use crate::render::patroni::fetch_wal::{self, FetchWalScript};
 use crate::render::patroni::subscriber::{Subscriber, SubscriberInputs};
 
 #[derive(Serialize)]
@@ -86,6 +87,10 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         "patroni/hosts/post-init.sh.tera",
         &context,
     );
+    if site.cluster.spec.backup.is_some() {
+        let (name, template) = (FetchWalScript::NAME, FetchWalScript::TEMPLATE);
+        out.push_host_file(host, name, ArtifactKind::Shell, template, &FetchWalScript::new());
+    }
     let place = SubscriberInputs {
         bin: member.bin.clone(),
         run: member.run.clone(),
@@ -137,7 +142,7 @@ fn patroni_config(site: &PatroniHostSite<'_>, host: &PatroniHost, member: &Membe
         pgpass: format!("{}/patroni-{}.pgpass", member.run, site.cluster.name),
         parameters: local_parameters(site, member, &pgbackrest),
         backup: spec.backup.is_some(),
-        restore_command: dcs::restore_command(&pgbackrest),
+        restore_command: fetch_wal::restore_command(&member.config, &pgbackrest),
         pgbackrest,
         watchdog: match spec.failover.watchdog {
             Watchdog::Disabled => "off",

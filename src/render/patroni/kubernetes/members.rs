@@ -17,6 +17,7 @@ use crate::render::Jobs;
 use crate::render::kubernetes::common::{self, ObjectLabels};
 use crate::render::kubernetes::stores;
 use crate::render::patroni::dcs;
+use crate::render::patroni::fetch_wal::FetchWalScript;
 use crate::render::patroni::login::LoginScript;
 use crate::render::patroni::subscriber::{Subscriber, SubscriberInputs};
 use crate::render::patroni::versions::{self, MinVersion};
@@ -237,6 +238,9 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) -> Opt
     );
     let login = LoginScript::new(site.cluster, &site.bin_dir(), SOCKET_DIR, spec.ports.postgres);
     jobs.part("login.sh", LoginScript::TEMPLATE, &login);
+    if spec.backup.is_some() {
+        jobs.part(FetchWalScript::NAME, FetchWalScript::TEMPLATE, &FetchWalScript::new());
+    }
     if let Some(scripts) = scripts {
         jobs.part("subscribe.sh", Subscriber::SUBSCRIBE, &scripts);
         jobs.part("subscriber.sh", Subscriber::STEPS, &scripts);
@@ -506,7 +510,11 @@ fn sidecar_containers(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>, image: &ra
             name: "exporter",
             image: site.blueprint.image_in(site.region, image.as_str()),
             command: Vec::new(),
-            args: vec![format!("--web.listen-address=:{}", spec.ports.exporter)],
+            args: vec![
+                format!("--web.listen-address=:{}", spec.ports.exporter),
+                // For the alerts on transaction ids.
+                "--collector.database_wraparound".to_owned(),
+            ],
             env: vec![
                 env_value(
                     "DATA_SOURCE_URI",
