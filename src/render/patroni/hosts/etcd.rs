@@ -4,7 +4,9 @@ use serde::Serialize;
 
 use super::output::HostOutput;
 use super::site::PatroniHost;
+use super::units::ETCD_ACCOUNT;
 use crate::blueprint::EtcdMember;
+use crate::plan::Program;
 use crate::plan::address::host_port;
 use crate::render::ArtifactKind;
 
@@ -18,6 +20,16 @@ struct EtcdHostConfig {
     initial_cluster: String,
     token: String,
     certificates: Option<String>,
+}
+
+#[derive(Serialize)]
+struct RejoinScript<'a> {
+    #[serde(flatten)]
+    member: &'a EtcdHostConfig,
+    other_endpoints: String,
+    config: &'a str,
+    unit: String,
+    account: &'static str,
 }
 
 /// The files of an etcd member.
@@ -49,5 +61,22 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         ArtifactKind::Etcd,
         "patroni/hosts/etcd.yml.tera",
         &context,
+    );
+
+    let others = site.etcd.iter().filter(|other| other.name != member.name);
+    let other_endpoints: Vec<String> = others.map(|other| url(&other.address, other.ports.client)).collect();
+    let script = RejoinScript {
+        member: &context,
+        other_endpoints: other_endpoints.join(","),
+        config: &host.config,
+        unit: site.unit_name(Program::Etcd),
+        account: ETCD_ACCOUNT,
+    };
+    out.push_host_file(
+        host,
+        "rejoin-etcd.sh",
+        ArtifactKind::Shell,
+        "patroni/hosts/rejoin-etcd.sh.tera",
+        &script,
     );
 }

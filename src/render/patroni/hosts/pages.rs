@@ -369,9 +369,11 @@ fn needed_files(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<String> {
     };
     let backs_up = host.member.is_some() && site.cluster.spec.backup.is_some();
     need(host.etcd.is_some(), "etcd.yml");
+    need(host.etcd.is_some(), "rejoin-etcd.sh");
     need(host.member.is_some(), "patroni.yml");
     need(host.member.is_some(), "post-init.sh");
     need(backs_up, "pgbackrest.conf");
+    need(backs_up, "fetch-wal.sh");
     need(backs_up, "backup.sh");
     need(host.member.is_some() && backup::reads_standby(site), "backup-server.sh");
     need(backs_up && site.role != PostgresRole::Standby, "recover.sh");

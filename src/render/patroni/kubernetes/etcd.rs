@@ -8,7 +8,7 @@ use super::site::{self, PatroniPart, PatroniPodSite, TLS_DIR, env_from_field, re
 use crate::blueprint::units::Bytes;
 use crate::blueprint::{names, raw};
 use crate::plan::ports::ETCD_METRICS;
-use crate::render::Jobs;
+use crate::render::{ArtifactKind, File, Jobs};
 
 /// The most that etcd keeps. Patroni needs a few kilobytes.
 const QUOTA: u64 = 1 << 30;
@@ -22,6 +22,7 @@ struct EtcdObjects {
     client_port: u16,
     peer_port: u16,
     metrics_port: u16,
+    joining: String,
     command: Vec<String>,
     env: Vec<Value>,
     mounts: Vec<Value>,
@@ -30,6 +31,22 @@ struct EtcdObjects {
     claim: Value,
     policy: Value,
     monitor: Option<Value>,
+}
+
+#[derive(Serialize)]
+struct EtcdPod {
+    name: String,
+    client_url: String,
+    peer_url: String,
+}
+
+#[derive(Serialize)]
+struct RejoinScript {
+    members: Vec<EtcdPod>,
+    joining: String,
+    namespace: String,
+    context: Option<String>,
+    flags: Vec<String>,
 }
 
 /// Renders nothing if Patroni uses the Kubernetes API as its DCS.
@@ -59,6 +76,7 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) -> Opt
         client_port: ports.client,
         peer_port: ports.peer,
         metrics_port: ETCD_METRICS,
+        joining: joining_config_map(site),
         command: etcd_command(site, &etcd),
         env: vec![env_from_field("POD_NAME", "metadata.name")],
         mounts,
@@ -85,7 +103,38 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) -> Opt
         context,
     );
     set.annotate(jobs);
+    render_rejoin_script(site, jobs);
     Some(set)
+}
+
+/// The ConfigMap that exists only while rejoin-etcd.sh runs.
+fn joining_config_map(site: &PatroniPodSite<'_>) -> String {
+    format!("{}.joining", names::postgres_etcd(&site.cluster.name))
+}
+
+fn render_rejoin_script(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
+    let scheme = site.scheme();
+    let ports = site.cluster.spec.consensus.ports;
+    let members = site.etcd_pods().into_iter().map(|(name, host)| EtcdPod {
+        name,
+        client_url: format!("{scheme}://{host}:{}", ports.client),
+        peer_url: format!("{scheme}://{host}:{}", ports.peer),
+    });
+    let script = RejoinScript {
+        members: members.collect(),
+        joining: joining_config_map(site),
+        namespace: site.blueprint.namespace.clone(),
+        context: site.region.spec.kube_context.clone(),
+        flags: etcd_flags(site),
+    };
+    let file = File {
+        path: format!("{}/patroni/{}/rejoin-etcd.sh", site.region.name, site.cluster.name),
+        kind: ArtifactKind::Shell,
+        region: Some(site.region),
+        template: "patroni/kubernetes/rejoin-etcd.sh.tera",
+        origins: site.origins(),
+    };
+    jobs.push(file, &script);
 }
 
 /// The TLS flags of etcdctl, if TLS is enabled.
