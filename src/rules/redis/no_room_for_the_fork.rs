@@ -2,9 +2,9 @@
 //!
 //! # What it finds
 //! On Kubernetes, `memory` above 60 % of `resources.memory`, which is the limit of the container. Where it is not set,
-//! hagen derives it with that headroom. Without an append-only file, snapshots and replicas there is no fork, so no
-//! headroom is needed. A limit at or below `memory` is always an error. The rule skips hosts, because a blueprint does
-//! not declare their memory.
+//! hagen derives it with that headroom. Without an append-only file, snapshots, replicas and a backup there is no
+//! fork, and `memory` may be 80 % of the limit. A limit at or below `memory` is always an error. The rule skips hosts,
+//! because a blueprint does not declare their memory.
 //!
 //! In files: `maxmemory` is above 80 % of the container's memory limit, in its arguments, in a redis.conf that it
 //! mounts or in an operator's object. The rule also reports `maxmemory-policy` without `maxmemory`. It also reports a
@@ -62,12 +62,25 @@ fn find_missing_fork_headroom(blueprint: &Blueprint, findings: &mut Vec<Diagnost
             continue;
         };
         let data = redis.spec.memory;
-        // data > 0.6 × limit, in whole numbers.
-        let lacks_headroom = data.get().saturating_mul(5) > limit.get().saturating_mul(3);
-        let (level, fault) = if data >= limit {
-            (Level::Error, "is killed before its memory is full")
-        } else if lacks_headroom && redis.spec.saves_data() {
-            (Level::Warning, "may run out of memory during a snapshot")
+        let exceeds_fifths = |fifths: u64| data.get().saturating_mul(5) > limit.get().saturating_mul(fifths);
+        let (level, fault, reason) = if data >= limit {
+            (
+                Level::Error,
+                "is killed before its memory is full",
+                "Redis evicts keys or refuses writes only at `memory`, and the container ends at its limit (R-RD-15)",
+            )
+        } else if exceeds_fifths(3) && redis.spec.saves_data() {
+            (
+                Level::Warning,
+                "may run out of memory during a snapshot",
+                "a fork duplicates every page that changes, so data may use at most 60% of the limit (R-RD-15)",
+            )
+        } else if exceeds_fifths(4) {
+            (
+                Level::Warning,
+                "may be killed when its memory is full",
+                "fragmentation and buffers need memory beyond `memory`, even without a fork (R-RD-15)",
+            )
         } else {
             continue;
         };
@@ -85,7 +98,7 @@ fn find_missing_fork_headroom(blueprint: &Blueprint, findings: &mut Vec<Diagnost
                 Place::Value(at.key("memory")),
                 format!("{data} of data: {share}% of it"),
             )
-            .because("a fork duplicates every page that changes, so data may use at most 60% of the limit (R-RD-15)")
+            .because(reason)
             .fix(format!(
                 "set it to `{wanted}` or leave it out, or store less data: {data} / 0.6 = {wanted}"
             )),
