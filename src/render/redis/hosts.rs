@@ -60,20 +60,13 @@ pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, jobs: &mu
     if redis.spec.is_sentinel() {
         sentinel::render_files(site, layout, &script, jobs);
     } else {
-        site.push(
-            jobs,
-            "bootstrap.sh",
-            ArtifactKind::Shell,
-            "redis/bootstrap.sh.tera",
-            &script,
-        );
-        site.push(
-            jobs,
-            "failback.sh",
-            ArtifactKind::Shell,
-            "redis/failback.sh.tera",
-            &script,
-        );
+        for (file, template) in [
+            ("bootstrap.sh", "redis/bootstrap.sh.tera"),
+            ("failback.sh", "redis/failback.sh.tera"),
+            ("prepare.sh", "redis/prepare.sh.tera"),
+        ] {
+            site.push(jobs, file, ArtifactKind::Shell, template, &script);
+        }
         if redis.spec.backup.is_some() {
             let context = backup::restore_script(redis, script.clone());
             site.push(

@@ -14,8 +14,8 @@ use sha2::{Digest, Sha256};
 
 use super::layout::RedisLayout;
 use super::pods::{
-    CERTIFICATES_DIR, HANDOVER_WAIT, RUN_DIR, RedisJobSpec, SCRIPTS_DIR, SECRETS_DIR, USER, instance_name, job_pod,
-    job_pod_with_upload, node_volumes, scripts_name,
+    CERTIFICATES_DIR, HANDOVER_WAIT, RUN_DIR, RedisJobSpec, SCRIPTS_DIR, SECRETS_DIR, USER, backup_pod, instance_name,
+    job_pod, node_volumes, scripts_name,
 };
 use super::roll::{self, RedisNodeRevision, RedisRollScript};
 use super::scripts::{RedisScript, script_context};
@@ -41,6 +41,8 @@ use crate::render::{ArtifactKind, File, Jobs, engine};
 const TEMPLATE: &str = "redis/kubernetes.yaml.tera";
 /// The start script of a Redis Cluster node.
 const START: &str = "redis/start.sh.tera";
+/// The part of the start scripts that loads modules. A replica must have those of its primary.
+const MODULES: &str = "redis/modules.sh.tera";
 /// The scripts that the bootstrap Job runs.
 const BOOTSTRAP: &str = "redis/bootstrap.sh.tera";
 const SENTINEL_BOOTSTRAP: &str = "redis/sentinel/bootstrap.sh.tera";
@@ -432,7 +434,13 @@ fn bootstrap_digest(pod: &Value, labels: &ObjectLabels, script: &RedisScript) ->
         ]
         .as_slice()
     } else {
-        [BOOTSTRAP, "redis/common.sh.tera", "redis/members.sh.tera"].as_slice()
+        [
+            BOOTSTRAP,
+            "redis/cluster.sh.tera",
+            "redis/common.sh.tera",
+            "redis/members.sh.tera",
+        ]
+        .as_slice()
     };
     let own = |(path, _): &(&str, &str)| read.contains(path) || path.starts_with("shell/");
     short_digest(&(
@@ -473,13 +481,11 @@ fn node_contexts(
             sentinel::POD_START,
             sentinel::CONFIGURATION,
             sentinel::START,
+            MODULES,
         ]
         .as_slice()
-    } else if redis.spec.tls().is_some() {
-        // The start script reloads renewed certificates.
-        ["redis/node.redis.tera", START].as_slice()
     } else {
-        ["redis/node.redis.tera"].as_slice()
+        ["redis/node.redis.tera", START, MODULES].as_slice()
     };
     let starts: Vec<(&str, &str)> = engine::embedded_templates()
         .filter(|(path, _)| read.contains(path))
@@ -666,10 +672,7 @@ pub(super) fn backup_context(site: &RedisSite<'_>, spec: &raw::RedisBackup) -> B
         .ok()
         .and_then(|schedule| schedule.longest_gap());
     BackupContext {
-        pod: match &spec.upload_image {
-            Some(image) => job_pod_with_upload(site, &run, image.as_str()),
-            None => job_pod(site, &run),
-        },
+        pod: backup_pod(site, &run, spec.upload_image.as_ref().map(raw::Image::as_str)),
         has_upload_container: spec.upload_image.is_some(),
         name,
         schedule: to_portable(spec.snapshot.as_str()),

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::layout::RedisLayout;
+use super::sentinel::UNREACHABLE_QUORUM;
 use super::settings::{OPERATOR_USER, RedisTlsFiles};
 use crate::blueprint::Redis;
 use crate::blueprint::placement::majority;
@@ -21,6 +22,7 @@ pub(super) struct RedisScript {
     sentinel: bool,
     /// The number of sentinels that must agree that the primary is down.
     quorum: usize,
+    unreachable_quorum: usize,
     /// Milliseconds without a reply until the primary counts as down.
     down_after: u64,
     /// In milliseconds.
@@ -55,6 +57,7 @@ pub(super) fn script_context(
         wait: 600,
         sentinel: redis.spec.is_sentinel(),
         quorum: majority(layout.sentinels.len()),
+        unreachable_quorum: UNREACHABLE_QUORUM,
         down_after: redis.spec.node_timeout().millis(),
         failover_timeout: own.failover_timeout.millis(),
         // Renewed about once a second: it must outlast that.

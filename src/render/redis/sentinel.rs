@@ -7,7 +7,9 @@ use sha2::{Digest, Sha256};
 use super::layout::{RedisLayout, advertised_host};
 use super::pods::{CERTIFICATES_DIR, RUN_DIR, SECRETS_DIR};
 use super::scripts::RedisScript;
-use super::settings::{REPLICATION_USER, RedisTlsFiles, SECRETS_FILE, SENTINEL_USER, restart_delay, tls_files};
+use super::settings::{
+    OPERATOR_USER, REPLICATION_USER, RedisTlsFiles, SECRETS_FILE, SENTINEL_USER, restart_delay, tls_files,
+};
 use super::site::RedisSite;
 use crate::blueprint::Redis;
 use crate::blueprint::placement::{Node, Sentinel, majority};
@@ -27,6 +29,8 @@ pub(super) const POD_START: &str = "redis/sentinel/pod-start.sh.tera";
 pub(super) const CONFIGURATION: &str = "redis/sentinel/sentinel.redis.tera";
 /// The start script of a sentinel.
 pub(super) const START: &str = "redis/sentinel/sentinel-start.sh.tera";
+/// The quorum of a sentinel in a new pod until its peers reach it. It can vote with it, but cannot start a failover.
+pub(super) const UNREACHABLE_QUORUM: usize = 1000;
 
 struct SentinelSecretPaths {
     /// The directory of the secret files that are supplied.
@@ -102,6 +106,7 @@ struct SentinelContext {
     data: String,
     id: String,
     quorum: usize,
+    unreachable_quorum: usize,
     count: usize,
     primary_host: String,
     primary_port: u16,
@@ -112,6 +117,8 @@ struct SentinelContext {
     users: String,
     secrets: String,
     password_file: String,
+    operator: &'static str,
+    operator_password_file: String,
     state: String,
     config: String,
     config_file: String,
@@ -308,6 +315,7 @@ fn sentinel_context(
         data: sentinel.data.clone(),
         id: sentinel_id(site, sentinel),
         quorum: majority(all.len()),
+        unreachable_quorum: UNREACHABLE_QUORUM,
         count: all.len(),
         declared: format!("{declared} {port}"),
         primary_host: declared,
@@ -318,6 +326,8 @@ fn sentinel_context(
         users: format!("{}/{}", paths.provided, redis.sentinel_users.key),
         secrets: format!("{}/{SENTINEL_SECRETS}", paths.generated),
         password_file: format!("{}/{}", paths.provided, redis.sentinel.key),
+        operator: OPERATOR_USER,
+        operator_password_file: format!("{}/{}", paths.provided, redis.operator.key),
         state: format!("{}/{SENTINEL_STATE}", sentinel.data),
         config: sentinel.config.clone(),
         config_file: format!("{}/sentinel.conf", sentinel.config),
