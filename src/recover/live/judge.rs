@@ -132,6 +132,11 @@ fn was_refused_by_server(ran: &ProcessOutput) -> bool {
     errors.any(|line| !line.contains("the database system is"))
 }
 
+/// Whether a command for several pods was ended at its time limit in one of them.
+fn has_timed_out_in_a_pod(ran: &ProcessOutput) -> bool {
+    ran.stderr.contains("got no answer within")
+}
+
 /// Whether a server has answered, if only to refuse the request.
 pub(super) fn is_answer(ran: &ProcessOutput) -> bool {
     ran.is_ok() || ran.stderr.contains("returned error: 4")
@@ -186,8 +191,9 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         return CheckResult::Yes;
     }
 
-    // One instance has answered, but the one that refused may be the writable one.
-    if matches!(expect, Expect::Members(Members::NoSecondDatabase)) && ran.is_ok() && was_refused_by_server(ran) {
+    // One instance has answered, but the one that refused or hangs may be the writable one.
+    let is_partial = ran.is_ok() && (was_refused_by_server(ran) || has_timed_out_in_a_pod(ran));
+    if matches!(expect, Expect::Members(Members::NoSecondDatabase)) && is_partial {
         return match evaluate_success(expect, ran.stdout.trim(), other) {
             CheckResult::Yes => CheckResult::Unknown(failure_reason(ran)),
             result @ (CheckResult::No(_) | CheckResult::Unknown(_)) => result,
@@ -581,6 +587,7 @@ mod tests {
         assert!(passes(1, "", NO_POD) && passes(1, "", absent) && passes(0, &member(false), absent));
         assert!(!passes(2, "", full) && !passes(0, &member(false), full));
         assert!(!passes(127, "", "sh: psql: not found"));
+        assert!(!passes(0, &member(false), "kubectl got no answer within 20 s"));
     }
 
     #[test]
