@@ -104,3 +104,26 @@ fn under_patroni_a_replacement_refuses_an_open_database_on_other_volumes() {
         run_with_functions(&shell, &commands).prints(wanted);
     }
 }
+
+#[test]
+fn under_patroni_a_failed_query_neither_approves_nor_condemns_a_database() {
+    let shell = plan(super::two_regions());
+    for (stand_ins, wanted) in [
+        ("find_primary() { false; }", "db-0 is ready, but cannot be queried"),
+        ("find_primary() { :; }", "no answer"),
+    ] {
+        let commands = format!(
+            r"k() {{ echo 'db-0 True'; }}
+            sql() {{ echo 'no answer' >&2; return 143; }}
+            list_volumes() {{ echo three; }}
+            {stand_ins}
+            facts=([serverVolumes]='one two')
+            check_approved_server
+            echo 'goes on'"
+        );
+        run_with_functions(&shell, &commands)
+            .prints(wanted)
+            .lacks("goes on")
+            .lacks("other volumes");
+    }
+}
