@@ -109,6 +109,7 @@ monitoring:
     PostgresStandbysMissing: {for: 15s}
     PushgatewayAbsent: {for: 15s}
     RedisMemoryHigh: {for: 15s}
+    RedisMemoryRunsOut: {for: 15s}
     RedisNodeDown: {for: 15s}
     RedisPrimariesInOneZone: {for: 15s}
     RedisReplicaMissing: {for: 15s}

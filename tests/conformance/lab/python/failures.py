@@ -218,7 +218,8 @@ def crowds(tier):
                [alert("PostgresStandbysMissing", timeout), alert("PostgresSlotInactive", timeout, slot_name=standby.name.replace("-", "_"))], loop(tier)),
         Broken("a shard of Redis is nearly full", lambda: tier.redis.cli(owner, "setrange", key, str(memory * 93 // 100), "x"),
                lambda: tier.redis.cli(owner, "del", key),
-               [alert("RedisMemoryHigh", 1, instance=name) for name in [owner, *shard["replicas"]]]),
+               # With the allocator's rounding, that value takes more than the 95 % at which Redis pages.
+               [alert(kind, 1, instance=name) for kind in ("RedisMemoryHigh", "RedisMemoryRunsOut") for name in [owner, *shard["replicas"]]]),
     ]
 
 
