@@ -1,5 +1,7 @@
 //! The cloud identities that pods take on.
 
+use super::raw::DestinationKind;
+
 /// An IAM role of AWS.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct IamRoleArn<'a> {
@@ -41,11 +43,26 @@ impl super::Service {
     }
 }
 
-/// The annotation that gives a ServiceAccount this identity.
-pub(crate) fn annotation_key(identity: &str) -> Option<&'static str> {
+/// The provider that an identity belongs to by its form, as the kind of its object store.
+pub(crate) fn identity_provider(identity: &str) -> Option<DestinationKind> {
     let is_google = identity.contains('@') && identity.ends_with(".gserviceaccount.com");
     IamRoleArn::parse(identity)
-        .map(|_| "eks.amazonaws.com/role-arn")
-        .or(is_google.then_some("iam.gke.io/gcp-service-account"))
-        .or(is_azure_client_id(identity).then_some("azure.workload.identity/client-id"))
+        .map(|_| DestinationKind::S3)
+        .or(is_google.then_some(DestinationKind::Gcs))
+        .or(is_azure_client_id(identity).then_some(DestinationKind::AzureBlob))
+}
+
+/// The annotation that gives a ServiceAccount an identity for this kind of store.
+pub(crate) const fn provider_annotation(kind: DestinationKind) -> Option<&'static str> {
+    match kind {
+        DestinationKind::S3 => Some("eks.amazonaws.com/role-arn"),
+        DestinationKind::Gcs => Some("iam.gke.io/gcp-service-account"),
+        DestinationKind::AzureBlob => Some("azure.workload.identity/client-id"),
+        DestinationKind::Directory => None,
+    }
+}
+
+/// The annotation that gives a ServiceAccount this identity.
+pub(crate) fn annotation_key(identity: &str) -> Option<&'static str> {
+    provider_annotation(identity_provider(identity)?)
 }

@@ -8,6 +8,7 @@ pub(crate) mod alert_timing;
 pub(crate) mod alerts;
 pub(crate) mod archives;
 pub(crate) mod aws;
+pub(crate) mod backup_logins;
 pub(crate) mod backups;
 pub(crate) mod calls;
 pub(crate) mod chaos;

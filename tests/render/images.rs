@@ -77,6 +77,16 @@ backup: {store: {kind: s3, bucket: backups, region: eu-central-1, encryption: no
 }
 
 #[test]
+fn a_workload_identity_at_google_gives_pgbackrest_no_token_for_s3() {
+    let overlay = "postgres: {main: {backup: {full: '0 2 * * *', to: [backup.amazon, backup.google]}}}
+backup:
+  amazon: {kind: s3, bucket: backups, region: eu-central-1}
+  google: {kind: gcs, bucket: backups, workloadIdentity: backup@shop.iam.gserviceaccount.com}";
+    let text = manifests(&Shell::with_overlay(BLUEPRINT, overlay).render());
+    assert!(text.contains("repo1-s3-key-type=auto"));
+}
+
+#[test]
 fn the_output_builds_the_images_that_the_lab_builds() {
     let shell = Shell::with_blueprint(BLUEPRINT).render();
     let example = include_str!("../../examples/images/postgres/Containerfile");

@@ -142,7 +142,8 @@ pub struct Destination {
     #[schemars(regex(pattern = super::text::FOREIGN_NAME))]
     #[schemars(extend("examples" = ["arn:aws:iam::123456789012:role/shop-backup"]))]
     pub workload_identity: Option<String>,
-    /// The access key id, or the account's shared key with `azure-blob`. Use it if there is no workload identity.
+    /// The access key id with `s3`, the account's shared key with `azure-blob`, or a service account's JSON key with `gcs`.
+    /// It takes precedence over `workloadIdentity`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "backup", "key": "access-key"}]))]
     pub access_key: Option<SecretRef>,

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::common::{self, ObjectLabels};
 use crate::blueprint::database_balancer::internal_annotation;
+use crate::blueprint::identity::provider_annotation;
 use crate::blueprint::{Blueprint, Region, names, raw};
 use crate::kubernetes::external_dns;
 use crate::plan::platform;
@@ -111,15 +112,9 @@ pub(crate) fn resource_requirements(requests: &raw::Requests) -> Value {
 pub(crate) fn identity_annotations<'a>(
     stores: impl IntoIterator<Item = &'a raw::Destination>,
 ) -> BTreeMap<String, String> {
-    let key = |kind| match kind {
-        raw::DestinationKind::S3 => Some("eks.amazonaws.com/role-arn"),
-        raw::DestinationKind::Gcs => Some("iam.gke.io/gcp-service-account"),
-        raw::DestinationKind::AzureBlob => Some("azure.workload.identity/client-id"),
-        raw::DestinationKind::Directory => None,
-    };
     stores
         .into_iter()
-        .filter_map(|d| Some((key(d.kind)?.to_owned(), d.workload_identity.clone()?)))
+        .filter_map(|d| Some((provider_annotation(d.kind)?.to_owned(), d.workload_identity.clone()?)))
         .collect()
 }
 

@@ -64,6 +64,14 @@ pub(crate) fn build_repositories(
     let Some(backup) = &cluster.spec.backup else {
         return Vec::new();
     };
+    // Only a role of AWS brings the token that `web-id` reads. An identity at another provider does not.
+    let has_role = backup
+        .to
+        .iter()
+        .filter_map(|reference| blueprint.spec.backup.get(reference.parts().1))
+        .any(|destination| destination.kind == DestinationKind::S3 && destination.workload_identity.is_some());
+    let identity = if has_role { identity } else { KeylessAuth::Instance };
+
     let mut repositories = Vec::new();
     for reference in &backup.to {
         let (_, name) = reference.parts();

@@ -1,5 +1,6 @@
 //! Rules for backup and restore.
 
+mod backup_cannot_log_in;
 mod backup_dies_with_its_pod;
 mod backup_never_runs;
 mod backup_saves_no_data;
@@ -76,6 +77,7 @@ pub(crate) static RULES: &[&Rule] = &[
     &snapshot_is_copied_too_early::RULE,
     &retention_shorter_than_the_interval::RULE,
     &restore_field_left_behind::RULE,
+    &backup_cannot_log_in::RULE,
     &backup_never_runs::RULE,
     &backups_are_weeks_apart::RULE,
     &backup_schedule_is_misread::RULE,

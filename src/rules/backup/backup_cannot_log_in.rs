@@ -1,0 +1,67 @@
+//! A backup cannot log in to its destination.
+//!
+//! # What it finds
+//! - Patroni's pods back up to an `azure-blob` destination that has a `workloadIdentity` and no `accessKey`.
+//!   pgBackRest knows only the identity of a machine.
+//! - Pods use a destination whose `workloadIdentity` belongs to another provider, such as an AWS role for `gcs`.
+//! - An `s3` destination has an `accessKey` and no `secretKey`.
+//!
+//! # Why it matters
+//! No backup ever arrives. A new PostgreSQL cluster does not start, because it cannot read its archive. A running one
+//! keeps its WAL until the disk is full.
+//!
+//! # Example
+//! ```yaml
+//! backup:
+//!   store: {kind: s3, bucket: backups, region: eu-west-1, accessKey: {secret: store, key: id}}
+//! ```
+//!
+//! # Fix
+//! Give the destination a whole key, or an identity that its provider and the backup program know.
+//!
+//! # Source
+//! pgBackRest, configuration (`repo-azure-key-type`) and issue 2741; docs/storage.md.
+
+use crate::plan::backup_logins::{BackupLogin, LoginObstacle, backup_logins};
+use crate::rules::prelude::*;
+
+pub(crate) static RULE: Rule = Rule {
+    id: "BK107",
+    name: "backup-cannot-log-in",
+    group: Group::Backup,
+    level: Level::Error,
+    security: false,
+    fields: &["backup.*.workloadIdentity", "backup.*.accessKey", "backup.*.secretKey"],
+    check: Check::Blueprint(find_impossible_logins),
+};
+
+fn find_impossible_logins(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+    findings.extend(backup_logins(blueprint).iter().filter_map(check_login));
+}
+
+fn check_login(login: &BackupLogin<'_>) -> Option<Diagnostic> {
+    let (field, why, fix) = match login.obstacle()? {
+        LoginObstacle::HalfAKey => (
+            "accessKey",
+            "S3 needs the id of an access key and its secret",
+            "add `secretKey: {secret: NAME, key: KEY}`",
+        ),
+        LoginObstacle::ForeignIdentity => (
+            "workloadIdentity",
+            "this identity belongs to another provider than the destination",
+            "name an identity of the destination's provider, or use `accessKey`",
+        ),
+        LoginObstacle::NoAzureWorkloadIdentity => (
+            "workloadIdentity",
+            "pgBackRest cannot use a workload identity of Azure, and would ask for the node's identity",
+            "add `accessKey: {secret: NAME, key: KEY}`, with the shared key of the storage account",
+        ),
+    };
+    let title = format!("the backup of `{}` cannot log in to `{}`", login.item, login.name);
+    let finding = RULE
+        .finding(Place::Key(path!["backup", login.name].key(field)), title)
+        .also(Place::Value(login.origin.clone()), "the backup goes there")
+        .because(why)
+        .fix(fix);
+    Some(finding)
+}
