@@ -8,8 +8,8 @@ use crate::blueprint::raw::{AppendFsync, Destination, DestinationKind, Encryptio
 use crate::blueprint::{Redis, names};
 use crate::render::Jobs;
 
-/// The timeout of one shard's snapshot, in seconds.
-const DUMP_LIMIT: u64 = 3600;
+/// The seconds for which a shard's snapshot may stand still. Before its first byte, it may wait for another fork.
+const DUMP_LIMIT: u64 = 900;
 
 /// The program that writes to the destinations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,7 +57,8 @@ struct SnapshotDestination {
     options: Vec<String>,
     /// What rclone gets in the place of `options`.
     settings: Vec<String>,
-    setup: Vec<ClientEnvVar>,
+    /// Without a key, the client logs in as the pod's or the machine's identity.
+    has_key: bool,
     from_environment: Vec<ClientEnvVar>,
     encrypted: bool,
     prune: bool,
@@ -188,16 +189,6 @@ fn destination_context(
     if destination.encryption() == Encryption::Kms {
         options.extend(["--sse".to_owned(), "aws:kms".to_owned()]);
     }
-    let setup = match (uploader, destination.kind) {
-        // Without a key the client logs in as the pod's or machine's identity.
-        (Uploader::ProviderClient, DestinationKind::AzureBlob) if destination.access_key.is_none() => {
-            vec![ClientEnvVar {
-                variable: "AZURE_STORAGE_AUTH_MODE",
-                value: "login".to_owned(),
-            }]
-        }
-        _ => Vec::new(),
-    };
     let from_environment = client_variables(uploader, destination)
         .into_iter()
         .map(|(variable, _)| ClientEnvVar {
@@ -216,7 +207,7 @@ fn destination_context(
         place: place_options,
         options,
         settings: rclone_settings(destination, near.region),
-        setup,
+        has_key: destination.access_key.is_some(),
         from_environment,
         encrypted: destination.encryption() == Encryption::Aes256Cbc,
         prune: destination.immutable.is_none(),
@@ -298,13 +289,13 @@ fn client_variables(uploader: Uploader, destination: &Destination) -> Vec<(&'sta
         (_, DestinationKind::Directory) => (None, None),
         (Uploader::ProviderClient, DestinationKind::S3) => (Some("AWS_ACCESS_KEY_ID"), Some("AWS_SECRET_ACCESS_KEY")),
         (Uploader::ProviderClient, DestinationKind::AzureBlob) => (Some("AZURE_STORAGE_KEY"), None),
-        (Uploader::ProviderClient, DestinationKind::Gcs) => (Some("CLOUDSDK_AUTH_ACCESS_TOKEN"), None),
         (Uploader::Rclone, DestinationKind::S3) => (
             Some("RCLONE_CONFIG_STORE_ACCESS_KEY_ID"),
             Some("RCLONE_CONFIG_STORE_SECRET_ACCESS_KEY"),
         ),
         (Uploader::Rclone, DestinationKind::AzureBlob) => (Some("RCLONE_CONFIG_STORE_KEY"), None),
-        (Uploader::Rclone, DestinationKind::Gcs) => (Some("RCLONE_CONFIG_STORE_ACCESS_TOKEN"), None),
+        // The script writes it to a file, because gcloud takes a key in no other form.
+        (_, DestinationKind::Gcs) => (Some("GOOGLE_KEY"), None),
     };
     let encrypted = destination.encryption() == Encryption::Aes256Cbc;
     let pairs = [

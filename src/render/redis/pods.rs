@@ -18,6 +18,9 @@ pub(super) const CERTIFICATES_DIR: &str = "/run/secrets/tls";
 /// A directory in memory, for what the start writes.
 pub(super) const RUN_DIR: &str = "/run/redis";
 
+/// The memory of a script and its clients.
+const JOB_MEBIBYTES: u64 = 256;
+
 pub(super) struct RedisJobSpec<'a> {
     pub(super) script: &'a str,
     /// `restartPolicy`.
@@ -54,10 +57,23 @@ pub(super) fn job_pod(site: &RedisSite<'_>, run: &RedisJobSpec<'_>) -> Value {
     pod
 }
 
+/// The pod of a backup job. With `upload_image`, the upload has a container of its own.
+pub(super) fn backup_pod(site: &RedisSite<'_>, run: &RedisJobSpec<'_>, upload_image: Option<&str>) -> Value {
+    let (mut pod, takes_snapshots) = match upload_image {
+        Some(image) => (job_pod_with_upload(site, run, image), "initContainers"),
+        None => (job_pod(site, run), "containers"),
+    };
+    // The check of a snapshot loads one key at a time, and a queue can be all of `memory`. The request stays low, because
+    // the script gives the check only a part of what the limit and the node have free.
+    let limit = JOB_MEBIBYTES + 2 * site.redis.spec.memory.mebibytes();
+    pod[takes_snapshots][0]["resources"]["limits"]["memory"] = json!(format!("{limit}Mi"));
+    pod
+}
+
 /// The pod of a backup job that runs `snapshot.sh` first, and then its script in `upload_image`.
 ///
 /// Only the first container has the login for Redis, and only the second has the variables with the stores' keys.
-pub(super) fn job_pod_with_upload(site: &RedisSite<'_>, run: &RedisJobSpec<'_>, upload_image: &str) -> Value {
+fn job_pod_with_upload(site: &RedisSite<'_>, run: &RedisJobSpec<'_>, upload_image: &str) -> Value {
     let mut pod = empty_job_pod(site, run);
     let first = job_container(site, "snapshot.sh", &run.image, &[], &login_mounts(site.redis));
     pod["initContainers"] = json!([first]);
@@ -86,13 +102,14 @@ fn job_container(site: &RedisSite<'_>, script: &str, image: &str, more_env: &[Va
     // The clients of the object stores write to their home.
     let mut env = vec![json!({"name": "HOME", "value": "/tmp"})];
     env.extend_from_slice(more_env);
+    let memory = format!("{JOB_MEBIBYTES}Mi");
     json!({
         "name": script.trim_end_matches(".sh"),
         "image": site.blueprint.image_in(site.region, image),
         "imagePullPolicy": "IfNotPresent",
         "command": ["sh", format!("{SCRIPTS_DIR}/{script}")],
         "env": env,
-        "resources": {"requests": {"cpu": "50m", "memory": "256Mi"}, "limits": {"memory": "256Mi"}},
+        "resources": {"requests": {"cpu": "50m", "memory": memory}, "limits": {"memory": memory}},
         "securityContext": common::container_security(),
         "volumeMounts": mounts,
     })
