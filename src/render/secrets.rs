@@ -20,8 +20,6 @@ struct SecretsScript {
     inventory: Vec<ScriptCall>,
     /// Gives the keys their values.
     steps: Vec<ScriptCall>,
-    /// Whether certificates ask for SHA-256, which is not the default of every openssl.
-    names_digest: bool,
 }
 
 type RequiredSecrets<'a> = BTreeMap<String, RequiredSecret<'a>>;
@@ -39,7 +37,6 @@ pub(super) fn render_file(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             certificate_calls(plan, &secrets, &sources),
         ]
         .concat(),
-        names_digest: true,
     };
     let file = File {
         path: "secrets.sh".to_owned(),

@@ -3,6 +3,7 @@
 
 mod coverage;
 mod reruns;
+mod workstation;
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
