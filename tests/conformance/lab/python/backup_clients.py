@@ -40,6 +40,13 @@ esac"""
 GCLOUD = r"""[ "$1" != version ] || exec echo 528.0.0
 [ -z "${CLOUDSDK_AUTH_ACCESS_TOKEN:-}" ] || exec [ "$CLOUDSDK_AUTH_ACCESS_TOKEN" = a-token ]
 jq -e .private_key "$CLOUDSDK_AUTH_CREDENTIAL_FILE_OVERRIDE" >/dev/null"""
+# The second query for the restarts fails, and only the third shows one.
+KUBECTL = r"""case "$*" in
+*statefulsets*) echo node ;;
+*"probe.sh role") echo master ;;
+*restartCount*) echo >>queries; count=$(wc -l <queries); [ "$count" != 2 ] && echo $((count / 3)) ;;
+*--finish*) [ "$(wc -l <queries)" = 3 ] ;;
+esac"""
 uploaded = []
 
 
@@ -213,6 +220,17 @@ def long_queue(port):
     assert "could not load" in restore(limit, fails=True)
 
 
+def a_failed_query_is_no_restart():
+    add_program("kubectl", KUBECTL)
+    render(f"""backup: {{store: {{{S3}}}}}
+redis:
+  jobs: {{topology: sentinel, replicasPerShard: 2, use: queue, memory: 64Mi, backup: {{snapshot: "0 * * * *", to: [backup.store]}}}}
+""")
+    Path("set").mkdir()
+    Path("set/manifest.json").write_text("{}")
+    run("sh", next(Path("out").rglob("restore-all.sh")), "set")
+
+
 def start_redis(stack):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
@@ -242,6 +260,7 @@ def main(stack):
     pod_identity(port, cloud)
     only_a_standstill_ends_a_snapshot(port)
     long_queue(port)
+    a_failed_query_is_no_restart()
 
 
 if __name__ == "__main__":
