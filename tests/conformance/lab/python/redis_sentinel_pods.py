@@ -15,8 +15,9 @@ import sys
 import time
 
 import redis_drain
+import redis_files
 from redis_cluster import ROOT, hagen_diff_of
-from redis_pods import Pods, check, step, unfinished, wait
+from redis_pods import Pods, check, run, step, unfinished, wait
 from redis_sentinel_client import Failover, Writer, wait_for
 
 # What the client of the object store does that backup.sh calls: in a directory. The store itself is not what is tried here.
@@ -206,6 +207,9 @@ def lost(pods, figures):
     count = int(pods.cli(now, "dbsize"))
     for name in pods.names:
         pods.stop(name, kill=True)
+    damaged = pods.scratch / "claims" / f"{now}-0"
+    if pods.appends:
+        redis_files.lose_power(damaged)
     began = time.monotonic()
     for name in pods.names:
         pods.start(name)
@@ -213,6 +217,60 @@ def lost(pods, figures):
     figures["all_restarted_s"] = round(time.monotonic() - began, 1)
     if pods.appends:
         check(keys(pods, count), "keys are lost")
+        redis_files.expect_repaired(damaged)
+
+
+def unheard(pods, _figures):
+    """The peers cannot reach the sentinel of a new pod, as if they still had its old address."""
+    def start_unheard(name):
+        """Returns the rules that drop the sentinel's answers to its peers."""
+        pods.lose(name)
+        peers = list(pods.addresses.values())
+        pods.start(name)
+        rules = [("to", peer, "ipproto", "tcp", "sport", pods.port(name, "sentinel"), "blackhole") for peer in peers]
+        for rule in rules:
+            run("ip", "-n", f"{name}-0", "rule", "add", *rule)
+        wait("it does not follow", lambda: pods.follows(name, pods.agreed()))
+        return rules
+
+    def count(event, names):
+        return sum(pods.log(name, "sentinel").count(event) for name in names)
+
+    step("a sentinel that would not hear of an election starts no second failover")
+    wait("the sentinels do not reach each other", lambda: all(pods.probe(name, "synced") for name in pods.names))
+    primary = pods.agreed()
+    new = next(name for name in pods.names if name != primary)
+    rules = start_unheard(new)
+    check(not pods.probe(new, "synced"), "roll.sh would restart the next pod")
+    tries = count("+try-failover", [new])
+    # The peers must be slower than the new sentinel, so that it would be the first to stand for election.
+    peers = [name for name in pods.names if name != new]
+    slow = ("sentinel", "set", pods.store, "quorum")
+    for name in peers:
+        pods.cli(name, *slow, "3", port="sentinel")
+    downs = count("+sdown master", pods.names)
+    pods.kill_container(primary)
+    wait("the primary is not missed", lambda: count("+sdown master", pods.names) == downs + 3)
+    time.sleep(3)
+    check(count("+try-failover", [new]) == tries, "it has started a failover")
+    for name in peers:
+        pods.cli(name, *slow, "2", port="sentinel")
+    wait("no failover", lambda: pods.agreed() != primary)
+    pods.start_container(primary)
+    for rule in rules:
+        run("ip", "-n", f"{new}-0", "rule", "delete", *rule)
+    wait("it does not get its quorum", lambda: pods.is_whole() and all(pods.probe(name, "synced") for name in pods.names))
+
+    step("it leads the failover if too few of its peers are left to hold an election")
+    primary = pods.agreed()
+    start_unheard(new := next(name for name in pods.names if name != primary))
+    pods.lose(primary)
+    took = wait("no failover", lambda: pods.agreed() != primary)
+    print(f"    every sentinel names another after {took:.1f} s")
+    pods.lose(new)
+    for name in (primary, new):
+        pods.start(name)
+    wait("not all follow", lambda: pods.is_whole() and all(pods.probe(name, "synced") for name in pods.names), limit=120)
 
 
 def handed(pods, figures):
@@ -265,8 +323,6 @@ def handed(pods, figures):
 def broken(pods, figures):
     """A container that is killed, a lost volume, a pod that is alone."""
     count = int(pods.cli(pods.first, "dbsize"))
-    # A sentinel that is not asked for its vote can start a second failover. docs/redis.md names that limit.
-    wait("the sentinels do not reach each other", pods.in_touch)
     step("the container of the primary is killed and started again by its kubelet: there is one primary, and it has all keys")
     pods.kill_container(pods.first)
     began = time.monotonic()
@@ -373,7 +429,7 @@ def trial(manifest, roles):
     pods, figures = StorePods(manifest, roles), {"store": roles.parent.name}
     try:
         starts(pods, figures)
-        for fault in [drained, lost] if os.environ.get("HAGEN_SHORT") else [drained, renewed, lost, handed, broken]:
+        for fault in [drained, lost] if os.environ.get("HAGEN_SHORT") else [drained, renewed, lost, unheard, handed, broken]:
             fault(pods, figures)
         if any("backup" in name for name in pods.objects["CronJob"]):
             restored(pods, figures)
