@@ -22,8 +22,9 @@ impl FetchWalScript {
 
 /// Fetches WAL that the primary no longer has. `directory` contains the script.
 ///
-/// An upgrade can set the command before the script arrives, and the status of a missing program would stop the server.
+/// The command can take effect before the script arrives, and the status of a missing program would stop the server.
 pub(super) fn restore_command(directory: &str, pgbackrest: &str) -> String {
     let script = format!("{directory}/{}", FetchWalScript::NAME);
-    format!("test -x {script} && {script} %f \"%p\" {pgbackrest} archive-get")
+    let fetch = format!("{pgbackrest} archive-get");
+    format!("if test -x {script}; then {script} %f \"%p\" {fetch}; else {fetch} %f \"%p\"; fi")
 }
