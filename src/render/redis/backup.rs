@@ -59,6 +59,8 @@ struct SnapshotDestination {
     settings: Vec<String>,
     /// Without a key, the client logs in as the pod's or the machine's identity.
     has_key: bool,
+    /// Variables with a fixed value.
+    setup: Vec<ClientEnvVar>,
     from_environment: Vec<ClientEnvVar>,
     encrypted: bool,
     prune: bool,
@@ -189,6 +191,16 @@ fn destination_context(
     if destination.encryption() == Encryption::Kms {
         options.extend(["--sse".to_owned(), "aws:kms".to_owned()]);
     }
+    let setup = match (uploader, destination.kind) {
+        // By default, az looks for the account's key instead of using its login.
+        (Uploader::ProviderClient, DestinationKind::AzureBlob) if destination.access_key.is_none() => {
+            vec![ClientEnvVar {
+                variable: "AZURE_STORAGE_AUTH_MODE",
+                value: "login".to_owned(),
+            }]
+        }
+        _ => Vec::new(),
+    };
     let from_environment = client_variables(uploader, destination)
         .into_iter()
         .map(|(variable, _)| ClientEnvVar {
@@ -208,6 +220,7 @@ fn destination_context(
         options,
         settings: rclone_settings(destination, near.region),
         has_key: destination.access_key.is_some(),
+        setup,
         from_environment,
         encrypted: destination.encryption() == Encryption::Aes256Cbc,
         prune: destination.immutable.is_none(),

@@ -53,6 +53,7 @@ struct PatroniPodsPage {
     etcd_members: usize,
     majority: usize,
     etcd_flags: String,
+    etcd_peer: String,
     router: Option<String>,
     pool: Option<String>,
     application_secret: String,
@@ -171,7 +172,7 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
     let sync_word = sync_role_name(site);
     let router = site.cluster.has_router().then(|| names::postgres_router(&cluster.name));
     let pool = cluster.has_pool().then(|| names::postgres_pool(&cluster.name));
-    let etcd_flags = etcd_connection_flags(site);
+    let (etcd_flags, etcd_peer) = etcd_flags_and_peer_url(site);
     let apply = format!(
         "{} apply --server-side --field-manager=hagen",
         platform::kubectl_command(region)
@@ -239,6 +240,7 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
         etcd_members: cluster.etcd_count(region),
         majority: majority(cluster.etcd_count(region)),
         etcd_flags,
+        etcd_peer,
         deployments: [&router, &pool].into_iter().flatten().cloned().collect(),
         router,
         pool,
@@ -336,15 +338,20 @@ fn region_losses(site: &PatroniPodSite<'_>, primary: &str) -> Vec<DataLossRow> {
     site.blueprint.regions.iter().filter_map(to_row).collect()
 }
 
-fn etcd_connection_flags(site: &PatroniPodSite<'_>) -> String {
+/// The etcdctl connection flags, and the peer URL with `POD` as a placeholder.
+fn etcd_flags_and_peer_url(site: &PatroniPodSite<'_>) -> (String, String) {
     let ports = site.cluster.spec.consensus.ports;
     let Some((_, host)) = site.etcd_pods().into_iter().next().filter(|_| site.has_etcd()) else {
-        return String::new();
+        return Default::default();
     };
     let scheme = site.scheme();
     let mut flags = vec![format!("--endpoints={scheme}://{host}:{}", ports.client)];
     flags.extend(etcd_flags(site));
-    flags.join(" ")
+    let service = names::postgres_etcd(&site.cluster.name);
+    (
+        flags.join(" "),
+        format!("{scheme}://{}:{}", site.pod_host("POD", &service), ports.peer),
+    )
 }
 
 /// The command that removes the cluster from the DCS while no member runs.
@@ -352,7 +359,7 @@ fn clear_dcs_command(site: &PatroniPodSite<'_>) -> String {
     let scope = site.cluster.scope();
     if site.has_etcd() {
         let etcd_pod = names::pod(&names::postgres_etcd(&site.cluster.name), 0);
-        let flags = etcd_connection_flags(site);
+        let (flags, _) = etcd_flags_and_peer_url(site);
         return format!(
             "k exec {etcd_pod} -- etcdctl {flags} del --prefix {}{scope}/",
             dcs::key_namespace(&site.blueprint.name)
