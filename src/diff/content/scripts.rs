@@ -54,7 +54,7 @@ const ROLES: [(ScriptRole, &str); 5] = [
          patroni/hosts/backup-server patroni/hosts/first-boot patroni/hosts/keepalived patroni/hosts/router-check \
          patroni/hosts/verify-backup patroni/kubernetes/job-versions patroni/kubernetes/start \
          patroni/kubernetes/verify patroni/fetch-wal patroni/settings patroni/subscribe \
-         redis/bootstrap redis/certificates redis/failback redis/handover \
+         redis/bootstrap redis/certificates redis/failback redis/handover redis/prepare \
          redis/standalone/cli redis/standalone/probe redis/standalone/start \
          redis/probe redis/restart redis/start redis/sentinel/bootstrap redis/sentinel/failback \
          redis/sentinel/handover redis/sentinel/pod-start redis/sentinel/sentinel-start redis/sentinel/start",

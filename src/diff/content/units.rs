@@ -35,9 +35,19 @@ pub(super) fn rate_unit(role: UnitRole, edit: &SettingEdit<'_>) -> Option<RiskRa
             "the program may lose access to its files, and then does not start",
         )
         .by("stop it on one host at a time, and give it access to the files first"),
+        ["Service", "ExecStartPre"] if only_adds_preparation(edit) => next_start,
         ["Service", name] if is_listed(TUNING, name) => next_start,
         _ => return None,
     })
+}
+
+/// Whether the only change is a new call of Redis's prepare.sh. The `-` keeps its failure from stopping the start.
+fn only_adds_preparation(edit: &SettingEdit<'_>) -> bool {
+    let is_preparation = |line: &str| line.starts_with("-/bin/sh ") && line.contains("/prepare.sh ");
+    let after = list_items(edit.after).iter();
+    after
+        .filter(|line| !line.as_str().is_some_and(is_preparation))
+        .eq(list_items(edit.before))
 }
 
 pub(super) fn rate_workflow(edit: &SettingEdit<'_>) -> Option<RiskRating> {
