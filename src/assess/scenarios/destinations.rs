@@ -60,12 +60,15 @@ fn loss_for_postgres(cluster: &SystemPart<'_, Postgres>, destination: &str) -> O
     // If the destination holds only logical dumps, the provider's own backups remain, and no WAL waits to be archived.
     let holds_only_dumps = cluster.spec.logical_dumps().is_some();
     let has_other_backup = holds_only_dumps || backup.to.len() > 1;
-    let immediate = if holds_only_dumps {
-        uninterrupted_effect()
-    } else {
-        uninterrupted_effect()
-            .note("WAL piles up on the primary until the destination returns or you remove it; see full-disk.")
-    };
+    let mut immediate = uninterrupted_effect();
+    if !holds_only_dumps {
+        immediate = immediate
+            .note("WAL piles up on the primary until the destination returns or you remove it; see full-disk.");
+    }
+    if cluster.uses_cnpg() {
+        immediate = immediate
+            .note("A failover in that time waits for the destination, so its estimate does not hold (F-RC-10).");
+    }
 
     Some(DestinationLoss {
         item: cluster.item.clone(),
