@@ -47,6 +47,8 @@ pub(crate) struct Budget<'a> {
     pub direct: Vec<Share>,
     /// The services that use the pool.
     pub pooled: Vec<Share>,
+    /// The connections that pods of those services open directly, because their region has no way to the pool.
+    pub bypassing: u64,
 }
 
 impl<'a> Budget<'a> {
@@ -71,6 +73,7 @@ impl<'a> Budget<'a> {
             None => MAX_CONNECTIONS,
         };
         let (direct, pooled) = connection_shares(regions, cluster, services.iter().chain(jobs));
+        let bypassing = count_bypassing(regions, cluster, services);
         Some(Self {
             cluster,
             most,
@@ -78,6 +81,7 @@ impl<'a> Budget<'a> {
             size: cluster.spec.pool.size().into(),
             direct,
             pooled,
+            bypassing,
         })
     }
 
@@ -126,6 +130,21 @@ fn count_pools(regions: &[Region], cluster: &Postgres) -> u64 {
         (false, Some(_)) => 0,
     };
     regions.iter().map(of_region).sum()
+}
+
+/// The operator's pool serves other regions only through `poolEndpoints`.
+fn count_bypassing(regions: &[Region], cluster: &Postgres, services: &[Service]) -> u64 {
+    if !cluster.uses_cnpg() || cluster.pool_endpoint(&cluster.primary_region).is_some() {
+        return 0;
+    }
+    let others: Vec<Region> = regions.iter().filter(|region| !region.is_primary()).cloned().collect();
+    let reads_own_copy = |service: &Service| {
+        let mut needs = service.needs.iter();
+        needs.any(|need| need.name == cluster.name && need.spec.read == Some(raw::ReadFrom::Local))
+    };
+    let writers = services.iter().filter(|service| !reads_own_copy(service));
+    let (_, pooled) = connection_shares(&others, cluster, writers);
+    pooled.iter().filter_map(Share::all).sum()
 }
 
 /// The direct and the pooled connections of services, at their maximum replicas in all regions.

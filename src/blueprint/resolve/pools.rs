@@ -42,7 +42,8 @@ impl Resolver<'_> {
                 continue;
             };
             let Budget { most, pools, size, .. } = budget;
-            if budget.wanted() <= most {
+            let wanted = budget.wanted() + budget.bypassing;
+            if wanted <= most {
                 continue;
             }
             let mut terms = Vec::new();
@@ -54,6 +55,12 @@ impl Resolver<'_> {
                 .iter()
                 .filter_map(|share| Some((&share.service, share.all()?)));
             terms.extend(direct.map(|(service, connections)| format!("{service} {connections}")));
+            if budget.bypassing > 0 {
+                terms.push(format!(
+                    "{} from other regions, which have no `poolEndpoints`",
+                    budget.bypassing
+                ));
+            }
             let manager = match cluster.runtime() {
                 PostgresRuntime::Cnpg => "the operator",
                 PostgresRuntime::Patroni | PostgresRuntime::External => "Patroni",
@@ -67,9 +74,11 @@ impl Resolver<'_> {
             let place = at.key("parameters").key("max_connections");
             // An existing Cluster already runs with these clients, unless hagen adds a pool.
             let is_existing = pools == 0 && self.spec.merged_cluster(cluster).keeps(KeptGroup::Settings);
+            // Whether the other regions write at their full size depends on the scenario, so TG001 decides that.
+            let is_certain = !is_existing && budget.wanted() > most;
             let mut problem = Diagnostic::new(
                 "BP190",
-                if is_existing { Level::Warning } else { Level::Error },
+                if is_certain { Level::Error } else { Level::Warning },
                 if pools > 0 {
                     Place::Key(at.key("pool"))
                 } else {
@@ -81,18 +90,18 @@ impl Resolver<'_> {
                 ),
             )
             .because(format!(
-                "{} = {} > max_connections {most} (X-PG-6, R-PG-32)",
-                terms.join(" + "),
-                budget.wanted()
+                "{} = {wanted} > max_connections {most} (X-PG-6, R-PG-32)",
+                terms.join(" + ")
             ));
             if written {
                 problem = problem.also(Place::Value(place), "the maximum");
             }
             if !is_existing {
-                problem = problem.stand_in(at.key("parameters").key("max_connections"), budget.wanted());
+                problem = problem.stand_in(at.key("parameters").key("max_connections"), wanted);
             }
-            let raise = format!("`parameters: {{max_connections: {}}}`", budget.wanted());
-            self.problems.push(problem.fix(match budget.fits() {
+            let raise = format!("`parameters: {{max_connections: {wanted}}}`");
+            let smaller_pool = budget.fits().filter(|_| budget.bypassing == 0);
+            self.problems.push(problem.fix(match smaller_pool {
                 Some(fits) => format!("set `pool: {{size: {fits}}}`, or {raise}"),
                 None => format!("set {raise}"),
             }));

@@ -24,14 +24,7 @@ pub(super) fn add_hidden_errors(
     check_completed: impl Fn(usize) -> Vec<BlueprintRun>,
     output: &mut Console,
 ) {
-    // No policy raises the findings of an invalid blueprint, so BP761 would remain a warning beside the other errors.
-    let invalid = runs.iter_mut().filter(|run| run.loaded.blueprint.is_none());
-    for finding in invalid.flat_map(|run| &mut run.findings) {
-        if !finding.stand_ins.is_empty() {
-            finding.level = Level::Error;
-        }
-    }
-
+    raise_missing_fields(runs);
     if are_valid(runs) && !lack_fields(runs) {
         return;
     }
@@ -40,7 +33,8 @@ pub(super) fn add_hidden_errors(
     let mut is_unclear = false;
     // Round 0 only repairs the form, which can already uncover missing fields.
     for rounds in 0..=MAX_ROUNDS {
-        let completed = check_completed(rounds);
+        let mut completed = check_completed(rounds);
+        raise_missing_fields(&mut completed);
         have_rules_run = !completed.is_empty() && are_valid(&completed);
         is_unclear = completed.iter().any(|run| !run.loaded.draft.left_out.is_empty());
         let has_next_round = completed.iter().any(|run| run.loaded.draft.has_next_round);
@@ -56,6 +50,17 @@ pub(super) fn add_hidden_errors(
         output.note("the rules for risks left out whatever has an invalid value, so the next run may find more");
     } else if has_added {
         output.note("the rules ran as if you had followed the first advice of each error");
+    }
+}
+
+/// No policy raises the findings of an invalid blueprint, so BP761 would remain a warning beside the other errors. The
+/// next round has its stand-in, and would then hide the fault.
+fn raise_missing_fields(runs: &mut [BlueprintRun]) {
+    let is_incomplete = |run: &&mut BlueprintRun| run.loaded.blueprint.is_none() || run.loaded.draft.has_next_round;
+    for finding in runs.iter_mut().filter(is_incomplete).flat_map(|run| &mut run.findings) {
+        if !finding.stand_ins.is_empty() {
+            finding.level = Level::Error;
+        }
     }
 }
 
@@ -98,7 +103,7 @@ struct Doubts<'a> {
     draft: &'a DraftChanges,
     /// The parts in which a value was left out.
     unclear_parts: BTreeSet<Path>,
-    /// Whether a value that was left out can cause a finding anywhere.
+    /// Whether any finding may follow from a value that was left out, or that is still to come.
     is_all_unclear: bool,
 }
 
@@ -108,13 +113,15 @@ impl<'a> Doubts<'a> {
         let is_shared = |path: &Path| enclosing_part(path).is_none();
         // A value that was left out can itself be the reason why the blueprint does not resolve.
         let may_break_resolution = completed.blueprint.is_none() && !left_out.is_empty();
+        // The rules have run without a stand-in that a warning offers, and run again with it.
+        let is_preliminary = completed.blueprint.is_some() && completed.draft.has_next_round;
         Self {
             draft: &completed.draft,
             unclear_parts: left_out
                 .iter()
                 .map(|path| enclosing_part(path).unwrap_or_else(|| path.clone()))
                 .collect(),
-            is_all_unclear: may_break_resolution || left_out.iter().any(is_shared),
+            is_all_unclear: may_break_resolution || is_preliminary || left_out.iter().any(is_shared),
         }
     }
 

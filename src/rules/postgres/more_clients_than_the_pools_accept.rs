@@ -82,7 +82,7 @@ fn check_clients(budget: &Budget<'_>) -> Option<Diagnostic> {
 /// Larger pools open more connections to the server, which must allow them too (BP190).
 fn advise_limit(budget: &Budget<'_>, field: &str, limit: u64) -> String {
     let size = if field == "size" { limit } else { budget.size };
-    let connections = budget.wanted() + budget.pools * (size - budget.size);
+    let connections = budget.wanted() + budget.bypassing + budget.pools * (size - budget.size);
     let server = if connections > budget.most {
         format!(" and `parameters: {{max_connections: {connections}}}`")
     } else {
