@@ -3,10 +3,12 @@
 use serde::Serialize;
 
 use super::layout::RedisLayout;
-use super::sentinel::UNREACHABLE_QUORUM;
 use super::settings::{OPERATOR_USER, RedisTlsFiles};
 use crate::blueprint::Redis;
 use crate::blueprint::placement::majority;
+
+/// The quorum of a sentinel in a new pod until its peers reach it. It can vote with it, but cannot start a failover.
+pub(super) const UNREACHABLE_QUORUM: usize = 1000;
 
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct RedisScript {

@@ -29,8 +29,6 @@ pub(super) const POD_START: &str = "redis/sentinel/pod-start.sh.tera";
 pub(super) const CONFIGURATION: &str = "redis/sentinel/sentinel.redis.tera";
 /// The start script of a sentinel.
 pub(super) const START: &str = "redis/sentinel/sentinel-start.sh.tera";
-/// The quorum of a sentinel in a new pod until its peers reach it. It can vote with it, but cannot start a failover.
-pub(super) const UNREACHABLE_QUORUM: usize = 1000;
 
 struct SentinelSecretPaths {
     /// The directory of the secret files that are supplied.
@@ -315,7 +313,7 @@ fn sentinel_context(
         data: sentinel.data.clone(),
         id: sentinel_id(site, sentinel),
         quorum: majority(all.len()),
-        unreachable_quorum: UNREACHABLE_QUORUM,
+        unreachable_quorum: super::scripts::UNREACHABLE_QUORUM,
         count: all.len(),
         declared: format!("{declared} {port}"),
         primary_host: declared,

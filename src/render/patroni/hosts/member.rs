@@ -88,8 +88,13 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost,
         &context,
     );
     if site.cluster.spec.backup.is_some() {
-        let (name, template) = (FetchWalScript::NAME, FetchWalScript::TEMPLATE);
-        out.push_host_file(host, name, ArtifactKind::Shell, template, &FetchWalScript::new());
+        out.push_host_file(
+            host,
+            FetchWalScript::NAME,
+            ArtifactKind::Shell,
+            FetchWalScript::TEMPLATE,
+            &FetchWalScript::new(),
+        );
     }
     let place = SubscriberInputs {
         bin: member.bin.clone(),
