@@ -708,7 +708,15 @@ quietly() {
 given_authority=
 extra_names=
 changes() { :; }
-new_key() { quietly openssl ecparam -genkey -name prime256v1 -noout -out "$1"; }
+
+# These functions also run with the openssl of macOS, LibreSSL 3.3. It signs with SHA-1 unless a digest is named, its `genpkey`
+# spells out the curve instead of naming it, and its `verify` has no -partial_chain. Servers refuse the first two.
+new_key() {
+    quietly openssl ecparam -genkey -name prime256v1 -noout -out "$1.new"
+    mv "$1.new" "$1"
+}
+certificate_has() { openssl x509 -in "$1" -noout -text 2>/dev/null | grep -Ei "$2" >/dev/null; }
+has_unnamed_curve() { certificate_has "$1" '^ *Field Type:'; }
 
 # given NAME: prints the directory of your own authority for that store, if you passed one.
 given() { if [ -n "$given_authority" ] && [ -d "$given_authority/$1" ]; then echo "$given_authority/$1"; else echo "$given_authority"; fi; }
@@ -727,8 +735,7 @@ authority() {
     done
     if [ -n "$given_authority" ]; then
         for file in ca.crt ca.key; do [ -r "$from/$file" ] || fail "cannot read $from/$file"; done
-        openssl x509 -in "$from/ca.crt" -noout -text 2>/dev/null | grep -F CA:TRUE >/dev/null ||
-            fail "$from/ca.crt does not begin with the certificate of an authority, in PEM form"
+        certificate_has "$from/ca.crt" CA:TRUE || fail "$from/ca.crt does not begin with the certificate of an authority, in PEM form"
         openssl x509 -in "$from/ca.crt" -noout -checkend 0 >/dev/null || fail "$from/ca.crt has expired"
         if [ "$from" = "$given_authority" ] && [ $((signs += 1)) = 2 ]; then
             note "one authority signs for several stores, so each accepts the others' certificates. $given_authority/$1/ may hold another"
@@ -746,8 +753,10 @@ authority() {
         new_key "$at/ca.key"
         printf '%s\n' '[req]' distinguished_name=req x509_extensions=authority '[authority]' basicConstraints=critical,CA:TRUE,pathlen:0 \
             keyUsage=critical,keyCertSign,cRLSign subjectKeyIdentifier=hash >"$at/settings"
-        quietly openssl req -x509 -new -config "$at/settings" -key "$at/ca.key" -days 3650 \
+        quietly openssl req -x509 -new -sha256 -config "$at/settings" -key "$at/ca.key" -days 3650 \
             -subj "/CN=${1:0:50} $(openssl rand -hex 4)" -out "$at/ca.crt"
+    elif has_unnamed_curve "$at/ca.crt"; then
+        fail "the authority $1 has a key that servers refuse. Move $at away, run this again, and install all its certificates anew"
     fi
 }
 
@@ -767,7 +776,8 @@ certificate() {
         subjectKeyIdentifier=hash authorityKeyIdentifier=keyid "subjectAltName=${names#,}")
     if [ -s "$at/tls.key" ] && [ "$(cat "$at/extensions" 2>/dev/null)" = "$wanted" ] &&
         openssl x509 -in "$at/tls.crt" -noout -checkend $((60 * 86400)) >/dev/null 2>&1 &&
-        openssl verify -partial_chain -CAfile "${from:-$signer}/ca.crt" "$at/tls.crt" >/dev/null 2>&1; then
+        ! certificate_has "$at/tls.crt" 'Signature Algorithm: .*sha1|^ *Field Type:' &&
+        openssl verify -CAfile "${from:-$signer}/ca.crt" "$at/tls.crt" >/dev/null 2>&1; then
         return 0
     fi
     changes "issue the certificate $1" || return 0
@@ -775,9 +785,9 @@ certificate() {
     [ -r "$key" ] || fail "the authority $2 is your own: pass --authority again"
     mkdir -p "$at"
     # A renewal keeps the key. etcd reads both files at every handshake, and could otherwise see a pair that does not match.
-    [ -s "$at/tls.key" ] || new_key "$at/tls.key"
+    if [ ! -s "$at/tls.key" ] || has_unnamed_curve "$at/tls.crt"; then new_key "$at/tls.key"; fi
     echo "$wanted" >"$at/extensions.new"
-    quietly openssl req -new -key "$at/tls.key" -subj "/CN=$3" -out "$at/tls.csr"
+    quietly openssl req -new -sha256 -key "$at/tls.key" -subj "/CN=$3" -out "$at/tls.csr"
     quietly openssl x509 -req -in "$at/tls.csr" -CA "$signer/ca.crt" -CAkey "$key" -set_serial "0x$(openssl rand -hex 16)" \
         -days 397 -sha256 -extfile "$at/extensions.new" -out "$at/tls.crt.new"
     openssl verify -CAfile "$signer/ca.crt" "$at/tls.crt.new" >/dev/null 2>&1 ||
@@ -990,8 +1000,23 @@ encrypt_like() {
         refuse "$1 needs a change, and sops cannot edit it. Decrypt it in place, run this again, and encrypt it"
 }
 
+# A run that was killed may have left a Secret in plain text, under a name that no loop over *.yaml encrypts.
+remove_partial_manifests() {
+    local file
+    [ -n "$manifests" ] || return 0
+    for file in "$manifests"/*/.partial.????????; do
+        if "$dry"; then
+            echo "would remove $file"
+        else
+            rm -f "$file"
+            echo "removed $file, which an interrupted run left"
+        fi
+    done
+}
+
 write_manifests() {
     local region name
+    remove_partial_manifests
     for region in $regions; do
         for name in $secrets; do
             if [ -e "$work/new/$region/$name.yaml" ]; then write_manifest "$region" "$name"; fi
@@ -999,9 +1024,9 @@ write_manifests() {
     done
 }
 
-# write_manifest REGION SECRET: the file appears whole or not at all.
+# write_manifest REGION SECRET: the file appears whole or not at all. On any exit, the script removes $partial.
 write_manifest() {
-    local file=$manifests/$1/$2.yaml partial
+    local file=$manifests/$1/$2.yaml
     if "$dry"; then
         echo "would write $file"
         return
@@ -1011,10 +1036,8 @@ write_manifest() {
     partial=$(mktemp "$manifests/$1/.partial.XXXXXXXX")
     cat "$work/new/$1/$2.yaml" >"$partial"
     if [ -d "$work/manifest/$1/$2" ]; then mv -f "$partial" "$file"; else mv -n "$partial" "$file" || true; fi
-    if [ -e "$partial" ]; then
-        rm "$partial"
-        fail "another run has written $file in the meantime. Run this again"
-    fi
+    cmp -s "$work/new/$1/$2.yaml" "$file" || fail "another run is writing $file. Run this again"
+    rm -f "$partial"
     if [ -e "$work/manifest/$1/$2/encrypted" ]; then echo "wrote $file (encrypted)"; else echo "wrote $file (not encrypted)"; fi
 }
 
@@ -1107,7 +1130,8 @@ parse_options "$@"
 find_output
 require_outside_output "${TMPDIR:-/tmp}"
 work=$(mktemp -d "${TMPDIR:-/tmp}/secrets.XXXXXXXX")
-trap 'rm -rf "$work"' EXIT
+partial=
+trap 'rm -rf "$work" ${partial:+"$partial"}' EXIT
 mkdir "$work"/{contexts,secrets,keys,in-use,variables}
 touch "$work"/{changes,notes,doubts,missing}
 

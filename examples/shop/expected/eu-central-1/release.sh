@@ -34,15 +34,48 @@ done
 case ${1:-} in -*) misused "unknown argument $1" ;; esac
 directory=${1-$(dirname "$0")/kubernetes}
 
-cluster() { kubectl "$@"; }
-k() { cluster --namespace shop "$@"; }
-apply() { cluster apply --server-side --field-manager=hagen --validate=strict --kustomize "$directory" "$@"; }
+fail() { echo "$*" >&2; exit 1; }
+# Seconds for an apply or a deletion.
+limit=1800
+# kubectl_within SECONDS ARGUMENT…: ends kubectl after that time. Its own --request-timeout does not limit `exec`, which hangs if
+# the pod's node loses power, and macOS has no `timeout`. kubectl stays in the foreground, where Ctrl-C reaches it.
+kubectl_within() {
+  kubectl_seconds=$1
+  shift
+  kubectl_began=$(date +%s)
+  kubectl_status=0
+  sh -c '
+    left=$1
+    shift
+    while sleep 1 && kill -0 $$; do
+      left=$((left - 1))
+      [ "$left" -gt 0 ] || kill $$
+    done >/dev/null 2>&1 &
+    exec kubectl "$@"
+  ' sh "$kubectl_seconds" --namespace shop "$@" || kubectl_status=$?
+  if [ "$kubectl_status" != 0 ] && [ $(($(date +%s) - kubectl_began)) -ge "$kubectl_seconds" ]; then
+    echo "kubectl $1 has not finished within ${kubectl_seconds}s" >&2
+  fi
+  return "$kubectl_status"
+}
+
+# k ARGUMENT…: a request gets a minute. A command that waits gets $limit seconds more.
+k() {
+  case $1 in
+  apply | delete | rollout | wait) kubectl_within $((60 + limit)) "$@" ;;
+  *) kubectl_within 60 "$@" ;;
+  esac
+}
+
+# The empty --namespace lets the kustomization hold objects of other namespaces.
+apply() { k apply --server-side --field-manager=hagen --validate=strict --kustomize "$directory" "$@" --namespace=; }
 # conditions JOB: prints the conditions that hold, such as Complete or Failed.
 conditions() { k get job "$1" --ignore-not-found --output='jsonpath={.status.conditions[?(@.status=="True")].type}'; }
 
 # renew JOB: a Job can neither run again nor change, so one that has failed or differs makes room for a new one.
 renew() {
-  case $(conditions "$1") in
+  held=$(conditions "$1") || fail "cannot read job/$1"
+  case $held in
   *Failed*) k delete job "$1" --cascade=foreground ;;
   *Complete*)
     case $(apply --dry-run=server --selector=hagen.dev/release-phase=jobs 2>&1) in

@@ -16,6 +16,11 @@ hagen_files:
     group: root
     mode: '0644'
     restart: [hagen-main-etcd.service]
+  - src: home/patroni/main/pg-2/fetch-wal.sh
+    dest: /etc/patroni/fetch-wal.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: home/patroni/main/pg-2/first-boot.sh
     dest: /etc/patroni/first-boot.sh
     owner: root
@@ -137,6 +142,11 @@ hagen_files:
     mode: '0755'
   - src: home/patroni/main/pg-2/recover.sh
     dest: /etc/patroni/recover.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: home/patroni/main/pg-2/rejoin-etcd.sh
+    dest: /etc/patroni/rejoin-etcd.sh
     owner: root
     group: root
     mode: '0755'

@@ -16,6 +16,11 @@ hagen_files:
     group: root
     mode: '0644'
     restart: [hagen-main-etcd.service]
+  - src: home/patroni/main/pg-3/fetch-wal.sh
+    dest: /etc/patroni/fetch-wal.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: home/patroni/main/pg-3/first-boot.sh
     dest: /etc/patroni/first-boot.sh
     owner: root
@@ -148,6 +153,11 @@ hagen_files:
     mode: '0755'
   - src: home/patroni/main/pg-3/recover.sh
     dest: /etc/patroni/recover.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: home/patroni/main/pg-3/rejoin-etcd.sh
+    dest: /etc/patroni/rejoin-etcd.sh
     owner: root
     group: root
     mode: '0755'

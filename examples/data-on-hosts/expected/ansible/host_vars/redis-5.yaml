@@ -33,6 +33,11 @@ hagen_files:
     owner: root
     group: root
     mode: '0755'
+  - src: home/redis/sessions/prepare.sh
+    dest: /etc/redis/prepare.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: home/redis/sessions/reshard.sh
     dest: /etc/redis/reshard.sh
     owner: root

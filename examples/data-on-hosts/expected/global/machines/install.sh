@@ -562,6 +562,7 @@ pg-1)
         rendered_file home/patroni/main/pg-1/backup-server.sh /etc/patroni/backup-server.sh root root 0755
         rendered_file home/patroni/main/pg-1/backup.sh /etc/patroni/backup.sh root root 0755
         rendered_file home/patroni/main/pg-1/etcd.yml /etc/patroni/etcd.yml root root 0644
+        rendered_file home/patroni/main/pg-1/fetch-wal.sh /etc/patroni/fetch-wal.sh root root 0755
         rendered_file home/patroni/main/pg-1/first-boot.sh /etc/patroni/first-boot.sh root root 0755
         rendered_file home/patroni/main/pg-1/hagen-main-backup-full.service /etc/systemd/system/hagen-main-backup-full.service root root 0644
         rendered_file home/patroni/main/pg-1/hagen-main-backup-full.timer /etc/systemd/system/hagen-main-backup-full.timer root root 0644
@@ -584,6 +585,7 @@ pg-1)
         rendered_file home/patroni/main/pg-1/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file home/patroni/main/pg-1/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file home/patroni/main/pg-1/recover.sh /etc/patroni/recover.sh root root 0755
+        rendered_file home/patroni/main/pg-1/rejoin-etcd.sh /etc/patroni/rejoin-etcd.sh root root 0755
         rendered_file home/patroni/main/pg-1/restart.sh /etc/patroni/restart.sh root root 0755
         rendered_file home/patroni/main/pg-1/settings.sh /etc/patroni/settings.sh root root 0755
         rendered_file home/patroni/main/pg-1/start-over.sh /etc/patroni/start-over.sh root root 0755
@@ -650,6 +652,7 @@ pg-2)
         rendered_file home/patroni/main/pg-2/backup-server.sh /etc/patroni/backup-server.sh root root 0755
         rendered_file home/patroni/main/pg-2/backup.sh /etc/patroni/backup.sh root root 0755
         rendered_file home/patroni/main/pg-2/etcd.yml /etc/patroni/etcd.yml root root 0644
+        rendered_file home/patroni/main/pg-2/fetch-wal.sh /etc/patroni/fetch-wal.sh root root 0755
         rendered_file home/patroni/main/pg-2/first-boot.sh /etc/patroni/first-boot.sh root root 0755
         rendered_file home/patroni/main/pg-2/hagen-main-backup-full.service /etc/systemd/system/hagen-main-backup-full.service root root 0644
         rendered_file home/patroni/main/pg-2/hagen-main-backup-full.timer /etc/systemd/system/hagen-main-backup-full.timer root root 0644
@@ -672,6 +675,7 @@ pg-2)
         rendered_file home/patroni/main/pg-2/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file home/patroni/main/pg-2/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file home/patroni/main/pg-2/recover.sh /etc/patroni/recover.sh root root 0755
+        rendered_file home/patroni/main/pg-2/rejoin-etcd.sh /etc/patroni/rejoin-etcd.sh root root 0755
         rendered_file home/patroni/main/pg-2/restart.sh /etc/patroni/restart.sh root root 0755
         rendered_file home/patroni/main/pg-2/settings.sh /etc/patroni/settings.sh root root 0755
         rendered_file home/patroni/main/pg-2/start-over.sh /etc/patroni/start-over.sh root root 0755
@@ -738,6 +742,7 @@ pg-3)
         rendered_file home/patroni/main/pg-3/backup-server.sh /etc/patroni/backup-server.sh root root 0755
         rendered_file home/patroni/main/pg-3/backup.sh /etc/patroni/backup.sh root root 0755
         rendered_file home/patroni/main/pg-3/etcd.yml /etc/patroni/etcd.yml root root 0644
+        rendered_file home/patroni/main/pg-3/fetch-wal.sh /etc/patroni/fetch-wal.sh root root 0755
         rendered_file home/patroni/main/pg-3/first-boot.sh /etc/patroni/first-boot.sh root root 0755
         rendered_file home/patroni/main/pg-3/hagen-main-backup-full.service /etc/systemd/system/hagen-main-backup-full.service root root 0644
         rendered_file home/patroni/main/pg-3/hagen-main-backup-full.timer /etc/systemd/system/hagen-main-backup-full.timer root root 0644
@@ -762,6 +767,7 @@ pg-3)
         rendered_file home/patroni/main/pg-3/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file home/patroni/main/pg-3/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file home/patroni/main/pg-3/recover.sh /etc/patroni/recover.sh root root 0755
+        rendered_file home/patroni/main/pg-3/rejoin-etcd.sh /etc/patroni/rejoin-etcd.sh root root 0755
         rendered_file home/patroni/main/pg-3/restart.sh /etc/patroni/restart.sh root root 0755
         rendered_file home/patroni/main/pg-3/settings.sh /etc/patroni/settings.sh root root 0755
         rendered_file home/patroni/main/pg-3/start-over.sh /etc/patroni/start-over.sh root root 0755
@@ -831,6 +837,7 @@ redis-1)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/prepare.sh /etc/redis/prepare.sh root root 0755
         rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
@@ -877,6 +884,7 @@ redis-2)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/prepare.sh /etc/redis/prepare.sh root root 0755
         rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
@@ -920,6 +928,7 @@ redis-3)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/prepare.sh /etc/redis/prepare.sh root root 0755
         rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
@@ -963,6 +972,7 @@ redis-5)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/prepare.sh /etc/redis/prepare.sh root root 0755
         rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
@@ -1006,6 +1016,7 @@ redis-6)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/prepare.sh /etc/redis/prepare.sh root root 0755
         rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644
@@ -1049,6 +1060,7 @@ redis-4)
         rendered_file home/redis/sessions/bootstrap.sh /etc/redis/bootstrap.sh root root 0755
         rendered_file home/redis/sessions/certificates.sh /etc/redis/certificates.sh root root 0755
         rendered_file home/redis/sessions/failback.sh /etc/redis/failback.sh root root 0755
+        rendered_file home/redis/sessions/prepare.sh /etc/redis/prepare.sh root root 0755
         rendered_file home/redis/sessions/reshard.sh /etc/redis/reshard.sh root root 0755
         rendered_file home/redis/sessions/restart.sh /etc/redis/restart.sh root root 0755
         rendered_file home/redis/sessions/sysctl.conf /etc/sysctl.d/60-hagen-redis.conf root root 0644

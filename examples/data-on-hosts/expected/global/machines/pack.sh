@@ -90,6 +90,7 @@ pack pg-1 \
     home/patroni/main/pg-1/backup-server.sh \
     home/patroni/main/pg-1/backup.sh \
     home/patroni/main/pg-1/etcd.yml \
+    home/patroni/main/pg-1/fetch-wal.sh \
     home/patroni/main/pg-1/first-boot.sh \
     home/patroni/main/pg-1/hagen-main-backup-full.service \
     home/patroni/main/pg-1/hagen-main-backup-full.timer \
@@ -112,6 +113,7 @@ pack pg-1 \
     home/patroni/main/pg-1/pgbouncer.ini \
     home/patroni/main/pg-1/post-init.sh \
     home/patroni/main/pg-1/recover.sh \
+    home/patroni/main/pg-1/rejoin-etcd.sh \
     home/patroni/main/pg-1/restart.sh \
     home/patroni/main/pg-1/settings.sh \
     home/patroni/main/pg-1/start-over.sh \
@@ -120,6 +122,7 @@ pack pg-2 \
     home/patroni/main/pg-2/backup-server.sh \
     home/patroni/main/pg-2/backup.sh \
     home/patroni/main/pg-2/etcd.yml \
+    home/patroni/main/pg-2/fetch-wal.sh \
     home/patroni/main/pg-2/first-boot.sh \
     home/patroni/main/pg-2/hagen-main-backup-full.service \
     home/patroni/main/pg-2/hagen-main-backup-full.timer \
@@ -142,6 +145,7 @@ pack pg-2 \
     home/patroni/main/pg-2/pgbouncer.ini \
     home/patroni/main/pg-2/post-init.sh \
     home/patroni/main/pg-2/recover.sh \
+    home/patroni/main/pg-2/rejoin-etcd.sh \
     home/patroni/main/pg-2/restart.sh \
     home/patroni/main/pg-2/settings.sh \
     home/patroni/main/pg-2/start-over.sh \
@@ -150,6 +154,7 @@ pack pg-3 \
     home/patroni/main/pg-3/backup-server.sh \
     home/patroni/main/pg-3/backup.sh \
     home/patroni/main/pg-3/etcd.yml \
+    home/patroni/main/pg-3/fetch-wal.sh \
     home/patroni/main/pg-3/first-boot.sh \
     home/patroni/main/pg-3/hagen-main-backup-full.service \
     home/patroni/main/pg-3/hagen-main-backup-full.timer \
@@ -174,6 +179,7 @@ pack pg-3 \
     home/patroni/main/pg-3/pgbouncer.ini \
     home/patroni/main/pg-3/post-init.sh \
     home/patroni/main/pg-3/recover.sh \
+    home/patroni/main/pg-3/rejoin-etcd.sh \
     home/patroni/main/pg-3/restart.sh \
     home/patroni/main/pg-3/settings.sh \
     home/patroni/main/pg-3/start-over.sh \
@@ -186,6 +192,7 @@ pack redis-1 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/prepare.sh \
     home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
@@ -196,6 +203,7 @@ pack redis-2 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/prepare.sh \
     home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
@@ -206,6 +214,7 @@ pack redis-3 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/prepare.sh \
     home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
@@ -216,6 +225,7 @@ pack redis-5 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/prepare.sh \
     home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
@@ -226,6 +236,7 @@ pack redis-6 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/prepare.sh \
     home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf
@@ -236,6 +247,7 @@ pack redis-4 \
     home/redis/sessions/bootstrap.sh \
     home/redis/sessions/certificates.sh \
     home/redis/sessions/failback.sh \
+    home/redis/sessions/prepare.sh \
     home/redis/sessions/reshard.sh \
     home/redis/sessions/restart.sh \
     home/redis/sessions/sysctl.conf

@@ -209,13 +209,15 @@ data:
     synced)
       watches || exit 1
       # A sentinel reaches a restarted pod only when DNS has its new address. Until then, the primary could not hand over.
-      # Without the count, a failed query or an empty answer would pass.
+      # Without the count, a failed query would pass, and so would a sentinel that has not found every peer.
       for peers in replicas sentinels; do
         at=26379 known sentinel "$peers" pages | awk '
           previous == "last-ok-ping-reply" { if ($0 > 3000) unreachable++; else reached++ }
           { previous = $0 }
-          END { exit (unreachable || !reached) }' || exit 1
+          END { exit (unreachable || reached < 2) }' || exit 1
       done
+      # This also fails until the peers reach this sentinel (sentinel-start.sh).
+      at=26379 known sentinel ckquorum pages | grep -q '^OK' || exit 1
       is_resolved || exit 1
       known info replication | awk -F: '
         $1 == "role" { role = $2 } $1 == "master_link_status" { link = $2 }
@@ -261,6 +263,7 @@ data:
     # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
+    trap 'exit 141' PIPE
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
@@ -277,11 +280,23 @@ data:
     # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+    # call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+    # power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+    call() {
+      call_seconds=$1
+      call_server=$2
+      shift 2
+      call_status=0
+      timeout "$call_seconds" redis-cli --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" || call_status=$?
+      [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+      return "$call_status"
+    }
+
     # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
     }
 
     # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -300,17 +315,32 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+    # has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+    # waits for this script, and removes it when it ends.
+    has_caller() {
+      [ -n "${HAGEN_LEASE:-}" ] || return 0
+      lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+      [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+    }
+
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+    # wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
     until_true() {
       what=$1
       shift
       since=$(date +%s)
-      until "$@" 2>"$work/why"; do
-        if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-          fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+      next_note=10
+      while has_caller; do
+        if "$@" 2>"$work/why"; then return 0; fi
+        waited=$(($(date +%s) - since))
+        [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+        if [ "$waited" -ge "$next_note" ]; then
+          say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+          next_note=$((waited + 20))
         fi
         sleep 1
       done
+      fail 'roll.sh has ended, so this script ends too'
     }
 
     # The sentinels: name host port zone.
@@ -326,7 +356,7 @@ data:
     watch() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "sentinel $at" -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" "$@" </dev/null
     }
 
     # seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
@@ -476,15 +506,26 @@ data:
         $2 == "replica" && $3 == host && $4 == port && $5 == "up" && $6 == 0 { print $1; exit }' "$work/state")
       [ -n "$target" ] || { echo "no replica is in sync" >&2; return 1; }
     }
+    deadline=$(($(date +%s) + limit))
     until_true "no replica can take over from $self" in_sync
-    # Ask another sentinel, because the one in this pod stops with the node.
-    asked=$(awk -v self="$self" '$1 != self { print $1; exit }' "$work/named")
-    [ -n "$asked" ] || fail "no other sentinel answers: $self stops without a handover"
-    watch "$asked" sentinel ckquorum "$store" >"$work/reply" 2>&1 || fail "$(cat "$work/reply"): $self stops without a handover"
+
+    # find_sentinel: sets `asked` to another sentinel that sees a quorum, because the one in this pod stops with the node. The
+    # sentinel of a new pod has no quorum until the others reach it.
+    find_sentinel() {
+      while read -r asked _; do
+        if [ "$asked" != "$self" ] && watch "$asked" sentinel ckquorum "$store" >/dev/null; then return 0; fi
+      done <"$work/named"
+      return 1
+    }
+    # Both waits share the pod's grace period.
+    limit=$((deadline - $(date +%s)))
+    until_true "no other sentinel sees a quorum, so $self cannot hand over" find_sentinel
+    limit=60
     say "$target takes over from $self"
 
     # --- 2. Give the target the lowest priority, so that Sentinel chooses it
     before=$(on "$target" config get replica-priority | tail -n 1)
+    [ -n "$before" ] || fail "cannot read the priority of $target; left as it is"
     paused=no
     restore() {
       on "$target" config set replica-priority "$before" >/dev/null 2>&1 || true
@@ -600,6 +641,7 @@ data:
     # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
+    trap 'exit 141' PIPE
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
@@ -616,11 +658,23 @@ data:
     # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+    # call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+    # power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+    call() {
+      call_seconds=$1
+      call_server=$2
+      shift 2
+      call_status=0
+      timeout "$call_seconds" redis-cli --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" || call_status=$?
+      [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+      return "$call_status"
+    }
+
     # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
     }
 
     # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -639,17 +693,32 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+    # has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+    # waits for this script, and removes it when it ends.
+    has_caller() {
+      [ -n "${HAGEN_LEASE:-}" ] || return 0
+      lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+      [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+    }
+
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+    # wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
     until_true() {
       what=$1
       shift
       since=$(date +%s)
-      until "$@" 2>"$work/why"; do
-        if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-          fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+      next_note=10
+      while has_caller; do
+        if "$@" 2>"$work/why"; then return 0; fi
+        waited=$(($(date +%s) - since))
+        [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+        if [ "$waited" -ge "$next_note" ]; then
+          say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+          next_note=$((waited + 20))
         fi
         sleep 1
       done
+      fail 'roll.sh has ended, so this script ends too'
     }
 
     # The sentinels: name host port zone.
@@ -665,7 +734,7 @@ data:
     watch() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "sentinel $at" -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" "$@" </dev/null
     }
 
     # seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
@@ -836,11 +905,27 @@ data:
     done <"$work/sentinels"
     stop_if_refused
 
+    # listens NAME: any response counts, even from a node that is loading its data, or refuses the login or the certificate.
+    listens() {
+      timeout 10 redis-cli -h "$(field "$1" 2)" -p "$(field "$1" 3)" --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key ping </dev/null >"$work/reply" 2>&1 ||
+        grep -q -e SSL -e '^Error' "$work/reply"
+    }
+
+    # reaches_a_node SENTINEL: a node that this host cannot reach may still run, so the sentinels must have lost it too.
+    reaches_a_node() {
+      for kind in master replicas; do
+        watch "$1" sentinel "$kind" "$store" || fail "sentinel $1 stopped answering"
+      done >"$work/view"
+      awk 'previous == "flags" && !/s_down|disconnected/ { found = 1 } { previous = $0 } END { exit !found }' "$work/view"
+    }
+
     if [ "$forget" = yes ]; then
       while read -r name rest; do
-        # Any response counts, even from a node that is loading its data or refuses the login.
-        if timeout 10 redis-cli -h "$(field "$name" 2)" -p "$(field "$name" 3)" --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key ping </dev/null >/dev/null 2>&1; then refuse "$name answers: a copy still exists; recover it with a failover instead"; fi
+        if listens "$name"; then refuse "$name answers: a copy still exists; recover it with a failover instead"; fi
       done <"$work/layout"
+      while read -r name rest; do
+        if reaches_a_node "$name"; then refuse "sentinel $name still reaches a node, so a copy may exist"; fi
+      done <"$work/sentinels"
       stop_if_refused
       while read -r name rest; do change "$name" sentinel reset "$store"; done <"$work/sentinels"
       if [ "$plan" = yes ]; then say "plan: $changes commands; nothing was changed"; else say "the sentinels have forgotten the replicas: start the nodes, or run restore.sh first"; fi
@@ -900,7 +985,8 @@ data:
       [ "$now" = "$3" ] || change "$1" sentinel set "$store" "$2" "$3"
     }
     while read -r name rest; do
-      setting "$name" quorum 2
+      # The sentinel of a new pod sets its quorum by itself, once the others reach it (sentinel-start.sh).
+      [ "$(seen "$name" quorum)" = 1000 ] || setting "$name" quorum 2
       setting "$name" down-after-milliseconds 5000
       setting "$name" failover-timeout 10000
       setting "$name" parallel-syncs 1
@@ -1003,6 +1089,7 @@ data:
     # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
+    trap 'exit 141' PIPE
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
@@ -1019,11 +1106,23 @@ data:
     # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+    # call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+    # power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+    call() {
+      call_seconds=$1
+      call_server=$2
+      shift 2
+      call_status=0
+      timeout "$call_seconds" redis-cli --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" || call_status=$?
+      [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+      return "$call_status"
+    }
+
     # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
     }
 
     # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -1042,17 +1141,32 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+    # has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+    # waits for this script, and removes it when it ends.
+    has_caller() {
+      [ -n "${HAGEN_LEASE:-}" ] || return 0
+      lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+      [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+    }
+
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+    # wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
     until_true() {
       what=$1
       shift
       since=$(date +%s)
-      until "$@" 2>"$work/why"; do
-        if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-          fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+      next_note=10
+      while has_caller; do
+        if "$@" 2>"$work/why"; then return 0; fi
+        waited=$(($(date +%s) - since))
+        [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+        if [ "$waited" -ge "$next_note" ]; then
+          say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+          next_note=$((waited + 20))
         fi
         sleep 1
       done
+      fail 'roll.sh has ended, so this script ends too'
     }
 
     # The sentinels: name host port zone.
@@ -1068,7 +1182,7 @@ data:
     watch() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "sentinel $at" -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" "$@" </dev/null
     }
 
     # seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
@@ -1213,7 +1327,8 @@ data:
       exit 0
     fi
     asked=$(awk 'NR == 1 { print $1 }' "$work/sentinels")
-    watch "$asked" sentinel ckquorum "$store" >"$work/reply" 2>&1 || fail "$(cat "$work/reply"); left as it is"
+    # The sentinel of a new pod has no quorum until the others reach it.
+    until_true "sentinel $asked sees no quorum; left as it is" watch "$asked" sentinel ckquorum "$store" >/dev/null
 
     # in_sync: succeeds if the declared node replicates from the primary and has finished syncing.
     in_sync() {
@@ -1228,6 +1343,7 @@ data:
 
     # --- 2. Give the target the lowest priority, so that Sentinel chooses it
     before=$(on "$target" config get replica-priority | tail -n 1)
+    [ -n "$before" ] || fail "cannot read the priority of $target; left as it is"
     paused=no
     restore() {
       on "$target" config set replica-priority "$before" >/dev/null 2>&1 || true
@@ -1482,7 +1598,7 @@ metadata:
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
     kustomize.toolkit.fluxcd.io/substitute: disabled
-    hagen.dev/rendered-digest: eae88dc1cc
+    hagen.dev/rendered-digest: '838bb7bc87'
 data:
   redis.conf: |
     # redis-pages-0, declared primary of pages, zone zone-a. Written by hagen: change the blueprint, not this file.
@@ -1574,8 +1690,8 @@ data:
     #
     # The role is stored in /data/redis-state.conf, which includes redis.conf. Redis rewrites it when Sentinel changes the role. This script
     # regenerates it, so nothing else in it survives a start. To avoid a second primary, the pod waits until a majority of the
-    # sentinels responds; they start without any node. An empty node never starts as the primary of replicas that hold data,
-    # because it would wipe them (R-RD-23).
+    # sentinels responds, or all of them if this Redis is new; they start without any node. An empty node never starts as the
+    # primary of replicas that hold data, because it would wipe them (R-RD-23).
     set -eu
     umask 077
     LC_ALL=C
@@ -1627,17 +1743,32 @@ data:
     redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local 26379
     SENTINELS
     }
-    # known: queries the sentinels. Fails while this node's role is unknown, and puts the reason in `why`.
-    known() {
+
+    # consult_sentinels: sets `primary`, `replicas` and `epoch`. Fails while the primary is unknown, and puts the reason in `why`.
+    consult_sentinels() {
       said=$(asked)
       answered=$(printf '%s\n' "$said" | awk 'NF { count++ } END { print count + 0 }')
       # Trust the sentinel with the latest failover. Assume that replicas exist if any sentinel knows one.
-      primary=$(printf '%s\n' "$said" | sort -n | awk 'END { print $2, $3 }')
+      latest=$(printf '%s\n' "$said" | sort -n | tail -n 1)
+      epoch=${latest%% *}
+      primary=$(echo "$latest" | cut -d ' ' -f 2,3)
       replicas=$(printf '%s\n' "$said" | awk '$4 > most { most = $4 } END { print most + 0 }')
+      why="$answered of 3 sentinels answer"
       if [ "$answered" -lt 2 ]; then
-        why="$answered of 3 sentinels answer, 2 are needed to know the primary"
+        why="$why, 2 are needed to know the primary"
         return 1
       fi
+      # Sentinels that have seen neither a replica nor a failover only repeat the blueprint. They may be new, or have lost their
+      # disks, while a sentinel that does not answer knows another primary.
+      if [ "$epoch" = 0 ] && [ "$answered" -lt 3 ]; then
+        why="$why, but none of them has seen this Redis run, so all are needed to know the primary"
+        return 1
+      fi
+    }
+
+    # known: queries the sentinels. Fails while this node's role is unknown, and puts the reason in `why`.
+    known() {
+      consult_sentinels || return 1
       if [ "$primary" != "$self" ] || [ "$replicas" -eq 0 ]; then return 0; fi
       if [ ! -s "$state" ]; then
         why="this node is the primary and has no data, but there are replicas: one of them must take over first"
@@ -1651,6 +1782,72 @@ data:
       told=$why
       sleep 1
     done
+
+    # remove_temporary_files DATA: Redis never removes the files of a snapshot, a rewrite or a sync during which it was killed. Each
+    # can be as large as the data.
+    remove_temporary_files() {
+      for leftover in "$1"/temp-*.rdb "$1"/temp-rewriteaof-*.aof "$1"/appendonlydir/temp-*; do
+        [ -f "$leftover" ] || continue
+        rm -f "$leftover" && echo "${0##*/}: removed the unfinished file $leftover"
+      done
+    }
+
+    # keep_copy DATA FILE: copies an append-only file before its repair.
+    keep_copy() {
+      copy=$1/damaged-$(date -u +%Y%m%dT%H%M%SZ)-${2##*/}
+      if ! cp "$2" "$copy" || ! sync "$copy"; then
+        rm -f "$copy"
+        echo "${0##*/}: cannot keep a copy of $2, so it is not repaired; check the free space" >&2
+        return 1
+      fi
+      echo "${0##*/}: kept the damaged file as $copy"
+    }
+
+    # written_length FILE: prints the length of a file without the zeros at its end. It reads blocks of 64 KiB from the end.
+    written_length() {
+      block=$((($(wc -c <"$1") - 1) / 65536))
+      while :; do
+        # A block that cannot be read must not count as zeros.
+        written=$(dd if="$1" bs=65536 skip="$block" count=1 2>/dev/null | od -A n -v -t u1 | awk '
+          { for (i = 1; i <= NF; i++) if ($i != 0) last = count + i; count += NF }
+          END { print last + 0; exit !count }') || return 1
+        if [ "$written" -gt 0 ] || [ "$block" = 0 ]; then break; fi
+        block=$((block - 1))
+      done
+      echo $((block * 65536 + written))
+    }
+
+    # cut_zeros DATA FILE: after a power loss, the file can end in zeros where the last writes never reached the disk. A command ends
+    # in a line feed, so these zeros belong to no complete one. Redis itself drops an incomplete last command, and still refuses
+    # any other damage.
+    cut_zeros() {
+      [ "$(tail -c 1 "$2" | od -A n -t u1 | tr -d ' ')" = 0 ] || return 0
+      length=$(written_length "$2") && keep_copy "$1" "$2" || return 1
+      echo "${0##*/}: cutting $(($(wc -c <"$2") - length)) zeros off the end of $2"
+      truncate -s "$length" "$2"
+    }
+
+    # cut_at_damage DATA FILE: drops the first damaged command, and all that follow. Only a person asks for this (primary-lost.md).
+    cut_at_damage() {
+      checker=$(command -v valkey-check-aof) || checker=redis-check-aof
+      keep_copy "$1" "$2" && echo y | "$checker" --fix "$2"
+    }
+
+    # prepare_data DATA: call it only while no server uses the directory. If a step fails, Redis says what is wrong with its files.
+    prepare_data() {
+      remove_temporary_files "$1" || true
+      # The request is for this start only: later damage needs a new decision.
+      repair=cut_zeros
+      if [ -e "$1/cut-at-damage" ] && rm -f "$1/cut-at-damage"; then repair=cut_at_damage; fi
+
+      # Redis appends only to the last incremental file in its manifest.
+      manifest=$1/appendonlydir/appendonly.aof.manifest
+      [ -r "$manifest" ] || return 0
+      newest=$(awk '$1 == "file" && / type i/ { name = $2 } END { print name }' "$manifest")
+      [ -f "$1/appendonlydir/$newest" ] || return 0
+      "$repair" "$1" "$1/appendonlydir/$newest" || true
+    }
+    prepare_data "${state%/*}"
     rm -f "$waiting"
 
     {
@@ -1663,7 +1860,11 @@ data:
     # The server does not need this password.
     unset REDISCLI_AUTH
     sh /scripts/probe.sh renew &
-    exec redis-server "$state"
+    # Redis 8's image bundles JSON, search, time series and Bloom filters. Its entrypoint would load them, but this script replaces it.
+    for module in /usr/local/lib/redis/modules/*.so; do
+      if [ -s "$module" ] && [ -x "$module" ]; then set -- "$@" --loadmodule "$module"; fi
+    done
+    exec redis-server "$state" "$@"
   sentinel.conf: |
     # Sentinel redis-pages-0 of Redis pages, zone zone-a. Written by hagen: change the blueprint, not this file.
     # Sentinel writes its state into its configuration. sentinel-start.sh gives it a copy, so this file stays unchanged.
@@ -1791,28 +1992,33 @@ data:
       shift 2
       timeout 3 redis-cli -h "$at" -p "$number" --user sentinel --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null | tr -d '\r'
     }
-    # Prints the view of each other sentinel: epoch host port, then that sentinel's address.
+    # Prints the view of each other sentinel: epoch host port, then that sentinel's address. One that knows replicas counts half an
+    # epoch more than a new one, which only repeats the blueprint.
     asked() {
       while read -r host port; do
         ask "$host" "$port" sentinel master "$store" | awk -v from="$host $port" '
           NR % 2 { key = $0; next } { value[key] = $0 }
-          END { if (value["ip"] != "") print value["config-epoch"] + 0, value["ip"], value["port"], from }'
+          END { if (value["ip"] != "") print value["config-epoch"] (value["num-slaves"] > 0 ? ".5" : ""), value["ip"], value["port"], from }'
       done <<SENTINELS
     redis-pages-1-0.redis-pages-nodes.cache.svc.cluster.local 26379
     redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local 26379
     SENTINELS
     }
-    if [ -z "$monitor" ]; then
+    # has_history: succeeds if the saved state has a replica or a failover. Otherwise its primary may be a guess of an earlier start.
+    has_history() { printf '%s\n' "$kept" | awk '$2 == "known-replica" || $2 == "config-epoch" && $4 > 0 { seen = 1 } END { exit !seen }'; }
+    if ! has_history; then
       REDISCLI_AUTH=$(cat /run/secrets/redis/sentinel-password)
       export REDISCLI_AUTH
-      monitor='redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379'
       said=$(asked | sort -n | tail -n 1)
+      # Another guess is no reason to give up the saved primary.
+      if [ -n "$monitor" ] && [ "${said%% *}" = 0 ]; then said=; fi
+      [ -n "$monitor" ] || monitor='redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379'
       if [ -n "$said" ]; then
         read -r _ host port from number <<SAID
     $said
     SAID
         monitor="$host $port"
-        kept=$(ask "$from" "$number" sentinel replicas "$store" | awk -v store="$store" '
+        kept=$(printf '%s\n' "$kept" && ask "$from" "$number" sentinel replicas "$store" | awk -v store="$store" '
           NR % 2 { key = $0; next } key == "ip" { ip = $0 } key == "port" { print "sentinel known-replica", store, ip, $0 }')
       fi
       unset REDISCLI_AUTH
@@ -1828,10 +2034,61 @@ data:
     {
       echo "# Generated by sentinel-start.sh at every start, rewritten by Sentinel. Do not edit."
       grep -v -e '^#' -e '^$' -e '^sentinel monitor ' "$config"
-      echo "sentinel monitor $store $monitor 2"
+      echo "sentinel monitor $store $monitor 1000"
       if [ -n "$kept" ]; then printf '%s\n' "$kept"; fi
     } >"$state.new"
     mv "$state.new" "$state"
+
+    # A new pod has a new address, and the other sentinels keep trying the old one for 15 s, or as long as DNS gives it to them. If
+    # they held an election then, this sentinel would not hear of it, and would start a second failover. So it starts with a quorum
+    # that cannot be met: it votes, but starts no failover.
+    ask_self() {
+      timeout 3 redis-cli -e -h localhost -p 26379 --user operator --tls --insecure --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null
+    }
+
+    # standing: prints how this sentinel stands with its peers. A peer names its connection after the start of its id.
+    #   reached   every peer has a connection to it
+    #   safe      every peer that runs has one, or too few run to hold an election without it
+    #   unheard   the peers could hold an election without it
+    standing() {
+      clients=$(ask_self client list) && peers=$(ask_self sentinel sentinels "$store") || return 1
+      printf '%s\n' "$clients" "$peers" | awk -v declared=3 '
+        match($0, / name=sentinel-[0-9a-f]+-cmd /) { connected[substr($0, RSTART + 15, 8)] = 1 }
+        previous == "runid" { id = substr($0, 1, 8) }
+        previous == "last-ok-ping-reply" {
+          known++
+          if (id in connected) reached++
+          if ($0 <= 2500) running++
+          if ($0 <= 2500 && !(id in connected)) unheard++
+        }
+        { previous = $0 }
+        END {
+          if (reached == known && known >= declared - 1) print "reached"
+          else print (unheard && running > (known + 1) / 2 ? "unheard" : "safe")
+        }'
+    }
+
+    # lead_once_reached: sets the real quorum whenever that is safe, so that a lost peer delays no failover. After two minutes the
+    # address is no longer new, and the quorum stays.
+    lead_once_reached() {
+      # The sentinel reads its users only at its start, so keep the password of that moment.
+      REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password)
+      export REDISCLI_AUTH
+      quorum=1000
+      deadline=$(($(date +%s) + 120))
+      while sleep 1; do
+        now=$(standing) || continue
+        if [ "$(date +%s)" -ge "$deadline" ]; then now=reached; fi
+        wanted=2
+        if [ "$now" = unheard ]; then wanted=1000; fi
+        if [ "$wanted" != "$quorum" ]; then
+          ask_self sentinel set "$store" quorum "$wanted" >/dev/null || continue
+          quorum=$wanted
+        fi
+        [ "$now" != reached ] || return 0
+      done
+    }
+    lead_once_reached &
     sh /scripts/probe.sh renew $$ 0 6 &
     exec redis-server "$state" --sentinel "$@"
 ---
@@ -1856,7 +2113,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: eae88dc1cc
+    hagen.dev/rendered-digest: '838bb7bc87'
 spec:
   replicas: 1
   serviceName: redis-pages-nodes
@@ -1888,7 +2145,7 @@ spec:
         topology.kubernetes.io/zone: zone-a
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '2b656c7b5d'
+        hagen.dev/configuration: '2d9556e3b2'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -2182,7 +2439,7 @@ metadata:
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
     kustomize.toolkit.fluxcd.io/substitute: disabled
-    hagen.dev/rendered-digest: f94529f4bc
+    hagen.dev/rendered-digest: dffbc756d0
 data:
   redis.conf: |
     # redis-pages-1, declared replica of pages, zone zone-b. Written by hagen: change the blueprint, not this file.
@@ -2274,8 +2531,8 @@ data:
     #
     # The role is stored in /data/redis-state.conf, which includes redis.conf. Redis rewrites it when Sentinel changes the role. This script
     # regenerates it, so nothing else in it survives a start. To avoid a second primary, the pod waits until a majority of the
-    # sentinels responds; they start without any node. An empty node never starts as the primary of replicas that hold data,
-    # because it would wipe them (R-RD-23).
+    # sentinels responds, or all of them if this Redis is new; they start without any node. An empty node never starts as the
+    # primary of replicas that hold data, because it would wipe them (R-RD-23).
     set -eu
     umask 077
     LC_ALL=C
@@ -2327,17 +2584,32 @@ data:
     redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local 26379
     SENTINELS
     }
-    # known: queries the sentinels. Fails while this node's role is unknown, and puts the reason in `why`.
-    known() {
+
+    # consult_sentinels: sets `primary`, `replicas` and `epoch`. Fails while the primary is unknown, and puts the reason in `why`.
+    consult_sentinels() {
       said=$(asked)
       answered=$(printf '%s\n' "$said" | awk 'NF { count++ } END { print count + 0 }')
       # Trust the sentinel with the latest failover. Assume that replicas exist if any sentinel knows one.
-      primary=$(printf '%s\n' "$said" | sort -n | awk 'END { print $2, $3 }')
+      latest=$(printf '%s\n' "$said" | sort -n | tail -n 1)
+      epoch=${latest%% *}
+      primary=$(echo "$latest" | cut -d ' ' -f 2,3)
       replicas=$(printf '%s\n' "$said" | awk '$4 > most { most = $4 } END { print most + 0 }')
+      why="$answered of 3 sentinels answer"
       if [ "$answered" -lt 2 ]; then
-        why="$answered of 3 sentinels answer, 2 are needed to know the primary"
+        why="$why, 2 are needed to know the primary"
         return 1
       fi
+      # Sentinels that have seen neither a replica nor a failover only repeat the blueprint. They may be new, or have lost their
+      # disks, while a sentinel that does not answer knows another primary.
+      if [ "$epoch" = 0 ] && [ "$answered" -lt 3 ]; then
+        why="$why, but none of them has seen this Redis run, so all are needed to know the primary"
+        return 1
+      fi
+    }
+
+    # known: queries the sentinels. Fails while this node's role is unknown, and puts the reason in `why`.
+    known() {
+      consult_sentinels || return 1
       if [ "$primary" != "$self" ] || [ "$replicas" -eq 0 ]; then return 0; fi
       if [ ! -s "$state" ]; then
         why="this node is the primary and has no data, but there are replicas: one of them must take over first"
@@ -2351,6 +2623,72 @@ data:
       told=$why
       sleep 1
     done
+
+    # remove_temporary_files DATA: Redis never removes the files of a snapshot, a rewrite or a sync during which it was killed. Each
+    # can be as large as the data.
+    remove_temporary_files() {
+      for leftover in "$1"/temp-*.rdb "$1"/temp-rewriteaof-*.aof "$1"/appendonlydir/temp-*; do
+        [ -f "$leftover" ] || continue
+        rm -f "$leftover" && echo "${0##*/}: removed the unfinished file $leftover"
+      done
+    }
+
+    # keep_copy DATA FILE: copies an append-only file before its repair.
+    keep_copy() {
+      copy=$1/damaged-$(date -u +%Y%m%dT%H%M%SZ)-${2##*/}
+      if ! cp "$2" "$copy" || ! sync "$copy"; then
+        rm -f "$copy"
+        echo "${0##*/}: cannot keep a copy of $2, so it is not repaired; check the free space" >&2
+        return 1
+      fi
+      echo "${0##*/}: kept the damaged file as $copy"
+    }
+
+    # written_length FILE: prints the length of a file without the zeros at its end. It reads blocks of 64 KiB from the end.
+    written_length() {
+      block=$((($(wc -c <"$1") - 1) / 65536))
+      while :; do
+        # A block that cannot be read must not count as zeros.
+        written=$(dd if="$1" bs=65536 skip="$block" count=1 2>/dev/null | od -A n -v -t u1 | awk '
+          { for (i = 1; i <= NF; i++) if ($i != 0) last = count + i; count += NF }
+          END { print last + 0; exit !count }') || return 1
+        if [ "$written" -gt 0 ] || [ "$block" = 0 ]; then break; fi
+        block=$((block - 1))
+      done
+      echo $((block * 65536 + written))
+    }
+
+    # cut_zeros DATA FILE: after a power loss, the file can end in zeros where the last writes never reached the disk. A command ends
+    # in a line feed, so these zeros belong to no complete one. Redis itself drops an incomplete last command, and still refuses
+    # any other damage.
+    cut_zeros() {
+      [ "$(tail -c 1 "$2" | od -A n -t u1 | tr -d ' ')" = 0 ] || return 0
+      length=$(written_length "$2") && keep_copy "$1" "$2" || return 1
+      echo "${0##*/}: cutting $(($(wc -c <"$2") - length)) zeros off the end of $2"
+      truncate -s "$length" "$2"
+    }
+
+    # cut_at_damage DATA FILE: drops the first damaged command, and all that follow. Only a person asks for this (primary-lost.md).
+    cut_at_damage() {
+      checker=$(command -v valkey-check-aof) || checker=redis-check-aof
+      keep_copy "$1" "$2" && echo y | "$checker" --fix "$2"
+    }
+
+    # prepare_data DATA: call it only while no server uses the directory. If a step fails, Redis says what is wrong with its files.
+    prepare_data() {
+      remove_temporary_files "$1" || true
+      # The request is for this start only: later damage needs a new decision.
+      repair=cut_zeros
+      if [ -e "$1/cut-at-damage" ] && rm -f "$1/cut-at-damage"; then repair=cut_at_damage; fi
+
+      # Redis appends only to the last incremental file in its manifest.
+      manifest=$1/appendonlydir/appendonly.aof.manifest
+      [ -r "$manifest" ] || return 0
+      newest=$(awk '$1 == "file" && / type i/ { name = $2 } END { print name }' "$manifest")
+      [ -f "$1/appendonlydir/$newest" ] || return 0
+      "$repair" "$1" "$1/appendonlydir/$newest" || true
+    }
+    prepare_data "${state%/*}"
     rm -f "$waiting"
 
     {
@@ -2363,7 +2701,11 @@ data:
     # The server does not need this password.
     unset REDISCLI_AUTH
     sh /scripts/probe.sh renew &
-    exec redis-server "$state"
+    # Redis 8's image bundles JSON, search, time series and Bloom filters. Its entrypoint would load them, but this script replaces it.
+    for module in /usr/local/lib/redis/modules/*.so; do
+      if [ -s "$module" ] && [ -x "$module" ]; then set -- "$@" --loadmodule "$module"; fi
+    done
+    exec redis-server "$state" "$@"
   sentinel.conf: |
     # Sentinel redis-pages-1 of Redis pages, zone zone-b. Written by hagen: change the blueprint, not this file.
     # Sentinel writes its state into its configuration. sentinel-start.sh gives it a copy, so this file stays unchanged.
@@ -2491,28 +2833,33 @@ data:
       shift 2
       timeout 3 redis-cli -h "$at" -p "$number" --user sentinel --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null | tr -d '\r'
     }
-    # Prints the view of each other sentinel: epoch host port, then that sentinel's address.
+    # Prints the view of each other sentinel: epoch host port, then that sentinel's address. One that knows replicas counts half an
+    # epoch more than a new one, which only repeats the blueprint.
     asked() {
       while read -r host port; do
         ask "$host" "$port" sentinel master "$store" | awk -v from="$host $port" '
           NR % 2 { key = $0; next } { value[key] = $0 }
-          END { if (value["ip"] != "") print value["config-epoch"] + 0, value["ip"], value["port"], from }'
+          END { if (value["ip"] != "") print value["config-epoch"] (value["num-slaves"] > 0 ? ".5" : ""), value["ip"], value["port"], from }'
       done <<SENTINELS
     redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 26379
     redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local 26379
     SENTINELS
     }
-    if [ -z "$monitor" ]; then
+    # has_history: succeeds if the saved state has a replica or a failover. Otherwise its primary may be a guess of an earlier start.
+    has_history() { printf '%s\n' "$kept" | awk '$2 == "known-replica" || $2 == "config-epoch" && $4 > 0 { seen = 1 } END { exit !seen }'; }
+    if ! has_history; then
       REDISCLI_AUTH=$(cat /run/secrets/redis/sentinel-password)
       export REDISCLI_AUTH
-      monitor='redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379'
       said=$(asked | sort -n | tail -n 1)
+      # Another guess is no reason to give up the saved primary.
+      if [ -n "$monitor" ] && [ "${said%% *}" = 0 ]; then said=; fi
+      [ -n "$monitor" ] || monitor='redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379'
       if [ -n "$said" ]; then
         read -r _ host port from number <<SAID
     $said
     SAID
         monitor="$host $port"
-        kept=$(ask "$from" "$number" sentinel replicas "$store" | awk -v store="$store" '
+        kept=$(printf '%s\n' "$kept" && ask "$from" "$number" sentinel replicas "$store" | awk -v store="$store" '
           NR % 2 { key = $0; next } key == "ip" { ip = $0 } key == "port" { print "sentinel known-replica", store, ip, $0 }')
       fi
       unset REDISCLI_AUTH
@@ -2528,10 +2875,61 @@ data:
     {
       echo "# Generated by sentinel-start.sh at every start, rewritten by Sentinel. Do not edit."
       grep -v -e '^#' -e '^$' -e '^sentinel monitor ' "$config"
-      echo "sentinel monitor $store $monitor 2"
+      echo "sentinel monitor $store $monitor 1000"
       if [ -n "$kept" ]; then printf '%s\n' "$kept"; fi
     } >"$state.new"
     mv "$state.new" "$state"
+
+    # A new pod has a new address, and the other sentinels keep trying the old one for 15 s, or as long as DNS gives it to them. If
+    # they held an election then, this sentinel would not hear of it, and would start a second failover. So it starts with a quorum
+    # that cannot be met: it votes, but starts no failover.
+    ask_self() {
+      timeout 3 redis-cli -e -h localhost -p 26379 --user operator --tls --insecure --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null
+    }
+
+    # standing: prints how this sentinel stands with its peers. A peer names its connection after the start of its id.
+    #   reached   every peer has a connection to it
+    #   safe      every peer that runs has one, or too few run to hold an election without it
+    #   unheard   the peers could hold an election without it
+    standing() {
+      clients=$(ask_self client list) && peers=$(ask_self sentinel sentinels "$store") || return 1
+      printf '%s\n' "$clients" "$peers" | awk -v declared=3 '
+        match($0, / name=sentinel-[0-9a-f]+-cmd /) { connected[substr($0, RSTART + 15, 8)] = 1 }
+        previous == "runid" { id = substr($0, 1, 8) }
+        previous == "last-ok-ping-reply" {
+          known++
+          if (id in connected) reached++
+          if ($0 <= 2500) running++
+          if ($0 <= 2500 && !(id in connected)) unheard++
+        }
+        { previous = $0 }
+        END {
+          if (reached == known && known >= declared - 1) print "reached"
+          else print (unheard && running > (known + 1) / 2 ? "unheard" : "safe")
+        }'
+    }
+
+    # lead_once_reached: sets the real quorum whenever that is safe, so that a lost peer delays no failover. After two minutes the
+    # address is no longer new, and the quorum stays.
+    lead_once_reached() {
+      # The sentinel reads its users only at its start, so keep the password of that moment.
+      REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password)
+      export REDISCLI_AUTH
+      quorum=1000
+      deadline=$(($(date +%s) + 120))
+      while sleep 1; do
+        now=$(standing) || continue
+        if [ "$(date +%s)" -ge "$deadline" ]; then now=reached; fi
+        wanted=2
+        if [ "$now" = unheard ]; then wanted=1000; fi
+        if [ "$wanted" != "$quorum" ]; then
+          ask_self sentinel set "$store" quorum "$wanted" >/dev/null || continue
+          quorum=$wanted
+        fi
+        [ "$now" != reached ] || return 0
+      done
+    }
+    lead_once_reached &
     sh /scripts/probe.sh renew $$ 2 6 &
     exec redis-server "$state" --sentinel "$@"
 ---
@@ -2556,7 +2954,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: f94529f4bc
+    hagen.dev/rendered-digest: dffbc756d0
 spec:
   replicas: 1
   serviceName: redis-pages-nodes
@@ -2588,7 +2986,7 @@ spec:
         topology.kubernetes.io/zone: zone-b
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '7e8fc6cabb'
+        hagen.dev/configuration: '8d6722690e'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -2882,7 +3280,7 @@ metadata:
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
     kustomize.toolkit.fluxcd.io/substitute: disabled
-    hagen.dev/rendered-digest: '8aa6bc1ac6'
+    hagen.dev/rendered-digest: d45aab5315
 data:
   redis.conf: |
     # redis-pages-2, declared replica of pages, zone zone-c. Written by hagen: change the blueprint, not this file.
@@ -2974,8 +3372,8 @@ data:
     #
     # The role is stored in /data/redis-state.conf, which includes redis.conf. Redis rewrites it when Sentinel changes the role. This script
     # regenerates it, so nothing else in it survives a start. To avoid a second primary, the pod waits until a majority of the
-    # sentinels responds; they start without any node. An empty node never starts as the primary of replicas that hold data,
-    # because it would wipe them (R-RD-23).
+    # sentinels responds, or all of them if this Redis is new; they start without any node. An empty node never starts as the
+    # primary of replicas that hold data, because it would wipe them (R-RD-23).
     set -eu
     umask 077
     LC_ALL=C
@@ -3027,17 +3425,32 @@ data:
     redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local 26379
     SENTINELS
     }
-    # known: queries the sentinels. Fails while this node's role is unknown, and puts the reason in `why`.
-    known() {
+
+    # consult_sentinels: sets `primary`, `replicas` and `epoch`. Fails while the primary is unknown, and puts the reason in `why`.
+    consult_sentinels() {
       said=$(asked)
       answered=$(printf '%s\n' "$said" | awk 'NF { count++ } END { print count + 0 }')
       # Trust the sentinel with the latest failover. Assume that replicas exist if any sentinel knows one.
-      primary=$(printf '%s\n' "$said" | sort -n | awk 'END { print $2, $3 }')
+      latest=$(printf '%s\n' "$said" | sort -n | tail -n 1)
+      epoch=${latest%% *}
+      primary=$(echo "$latest" | cut -d ' ' -f 2,3)
       replicas=$(printf '%s\n' "$said" | awk '$4 > most { most = $4 } END { print most + 0 }')
+      why="$answered of 3 sentinels answer"
       if [ "$answered" -lt 2 ]; then
-        why="$answered of 3 sentinels answer, 2 are needed to know the primary"
+        why="$why, 2 are needed to know the primary"
         return 1
       fi
+      # Sentinels that have seen neither a replica nor a failover only repeat the blueprint. They may be new, or have lost their
+      # disks, while a sentinel that does not answer knows another primary.
+      if [ "$epoch" = 0 ] && [ "$answered" -lt 3 ]; then
+        why="$why, but none of them has seen this Redis run, so all are needed to know the primary"
+        return 1
+      fi
+    }
+
+    # known: queries the sentinels. Fails while this node's role is unknown, and puts the reason in `why`.
+    known() {
+      consult_sentinels || return 1
       if [ "$primary" != "$self" ] || [ "$replicas" -eq 0 ]; then return 0; fi
       if [ ! -s "$state" ]; then
         why="this node is the primary and has no data, but there are replicas: one of them must take over first"
@@ -3051,6 +3464,72 @@ data:
       told=$why
       sleep 1
     done
+
+    # remove_temporary_files DATA: Redis never removes the files of a snapshot, a rewrite or a sync during which it was killed. Each
+    # can be as large as the data.
+    remove_temporary_files() {
+      for leftover in "$1"/temp-*.rdb "$1"/temp-rewriteaof-*.aof "$1"/appendonlydir/temp-*; do
+        [ -f "$leftover" ] || continue
+        rm -f "$leftover" && echo "${0##*/}: removed the unfinished file $leftover"
+      done
+    }
+
+    # keep_copy DATA FILE: copies an append-only file before its repair.
+    keep_copy() {
+      copy=$1/damaged-$(date -u +%Y%m%dT%H%M%SZ)-${2##*/}
+      if ! cp "$2" "$copy" || ! sync "$copy"; then
+        rm -f "$copy"
+        echo "${0##*/}: cannot keep a copy of $2, so it is not repaired; check the free space" >&2
+        return 1
+      fi
+      echo "${0##*/}: kept the damaged file as $copy"
+    }
+
+    # written_length FILE: prints the length of a file without the zeros at its end. It reads blocks of 64 KiB from the end.
+    written_length() {
+      block=$((($(wc -c <"$1") - 1) / 65536))
+      while :; do
+        # A block that cannot be read must not count as zeros.
+        written=$(dd if="$1" bs=65536 skip="$block" count=1 2>/dev/null | od -A n -v -t u1 | awk '
+          { for (i = 1; i <= NF; i++) if ($i != 0) last = count + i; count += NF }
+          END { print last + 0; exit !count }') || return 1
+        if [ "$written" -gt 0 ] || [ "$block" = 0 ]; then break; fi
+        block=$((block - 1))
+      done
+      echo $((block * 65536 + written))
+    }
+
+    # cut_zeros DATA FILE: after a power loss, the file can end in zeros where the last writes never reached the disk. A command ends
+    # in a line feed, so these zeros belong to no complete one. Redis itself drops an incomplete last command, and still refuses
+    # any other damage.
+    cut_zeros() {
+      [ "$(tail -c 1 "$2" | od -A n -t u1 | tr -d ' ')" = 0 ] || return 0
+      length=$(written_length "$2") && keep_copy "$1" "$2" || return 1
+      echo "${0##*/}: cutting $(($(wc -c <"$2") - length)) zeros off the end of $2"
+      truncate -s "$length" "$2"
+    }
+
+    # cut_at_damage DATA FILE: drops the first damaged command, and all that follow. Only a person asks for this (primary-lost.md).
+    cut_at_damage() {
+      checker=$(command -v valkey-check-aof) || checker=redis-check-aof
+      keep_copy "$1" "$2" && echo y | "$checker" --fix "$2"
+    }
+
+    # prepare_data DATA: call it only while no server uses the directory. If a step fails, Redis says what is wrong with its files.
+    prepare_data() {
+      remove_temporary_files "$1" || true
+      # The request is for this start only: later damage needs a new decision.
+      repair=cut_zeros
+      if [ -e "$1/cut-at-damage" ] && rm -f "$1/cut-at-damage"; then repair=cut_at_damage; fi
+
+      # Redis appends only to the last incremental file in its manifest.
+      manifest=$1/appendonlydir/appendonly.aof.manifest
+      [ -r "$manifest" ] || return 0
+      newest=$(awk '$1 == "file" && / type i/ { name = $2 } END { print name }' "$manifest")
+      [ -f "$1/appendonlydir/$newest" ] || return 0
+      "$repair" "$1" "$1/appendonlydir/$newest" || true
+    }
+    prepare_data "${state%/*}"
     rm -f "$waiting"
 
     {
@@ -3063,7 +3542,11 @@ data:
     # The server does not need this password.
     unset REDISCLI_AUTH
     sh /scripts/probe.sh renew &
-    exec redis-server "$state"
+    # Redis 8's image bundles JSON, search, time series and Bloom filters. Its entrypoint would load them, but this script replaces it.
+    for module in /usr/local/lib/redis/modules/*.so; do
+      if [ -s "$module" ] && [ -x "$module" ]; then set -- "$@" --loadmodule "$module"; fi
+    done
+    exec redis-server "$state" "$@"
   sentinel.conf: |
     # Sentinel redis-pages-2 of Redis pages, zone zone-c. Written by hagen: change the blueprint, not this file.
     # Sentinel writes its state into its configuration. sentinel-start.sh gives it a copy, so this file stays unchanged.
@@ -3191,28 +3674,33 @@ data:
       shift 2
       timeout 3 redis-cli -h "$at" -p "$number" --user sentinel --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null | tr -d '\r'
     }
-    # Prints the view of each other sentinel: epoch host port, then that sentinel's address.
+    # Prints the view of each other sentinel: epoch host port, then that sentinel's address. One that knows replicas counts half an
+    # epoch more than a new one, which only repeats the blueprint.
     asked() {
       while read -r host port; do
         ask "$host" "$port" sentinel master "$store" | awk -v from="$host $port" '
           NR % 2 { key = $0; next } { value[key] = $0 }
-          END { if (value["ip"] != "") print value["config-epoch"] + 0, value["ip"], value["port"], from }'
+          END { if (value["ip"] != "") print value["config-epoch"] (value["num-slaves"] > 0 ? ".5" : ""), value["ip"], value["port"], from }'
       done <<SENTINELS
     redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 26379
     redis-pages-1-0.redis-pages-nodes.cache.svc.cluster.local 26379
     SENTINELS
     }
-    if [ -z "$monitor" ]; then
+    # has_history: succeeds if the saved state has a replica or a failover. Otherwise its primary may be a guess of an earlier start.
+    has_history() { printf '%s\n' "$kept" | awk '$2 == "known-replica" || $2 == "config-epoch" && $4 > 0 { seen = 1 } END { exit !seen }'; }
+    if ! has_history; then
       REDISCLI_AUTH=$(cat /run/secrets/redis/sentinel-password)
       export REDISCLI_AUTH
-      monitor='redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379'
       said=$(asked | sort -n | tail -n 1)
+      # Another guess is no reason to give up the saved primary.
+      if [ -n "$monitor" ] && [ "${said%% *}" = 0 ]; then said=; fi
+      [ -n "$monitor" ] || monitor='redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379'
       if [ -n "$said" ]; then
         read -r _ host port from number <<SAID
     $said
     SAID
         monitor="$host $port"
-        kept=$(ask "$from" "$number" sentinel replicas "$store" | awk -v store="$store" '
+        kept=$(printf '%s\n' "$kept" && ask "$from" "$number" sentinel replicas "$store" | awk -v store="$store" '
           NR % 2 { key = $0; next } key == "ip" { ip = $0 } key == "port" { print "sentinel known-replica", store, ip, $0 }')
       fi
       unset REDISCLI_AUTH
@@ -3228,10 +3716,61 @@ data:
     {
       echo "# Generated by sentinel-start.sh at every start, rewritten by Sentinel. Do not edit."
       grep -v -e '^#' -e '^$' -e '^sentinel monitor ' "$config"
-      echo "sentinel monitor $store $monitor 2"
+      echo "sentinel monitor $store $monitor 1000"
       if [ -n "$kept" ]; then printf '%s\n' "$kept"; fi
     } >"$state.new"
     mv "$state.new" "$state"
+
+    # A new pod has a new address, and the other sentinels keep trying the old one for 15 s, or as long as DNS gives it to them. If
+    # they held an election then, this sentinel would not hear of it, and would start a second failover. So it starts with a quorum
+    # that cannot be met: it votes, but starts no failover.
+    ask_self() {
+      timeout 3 redis-cli -e -h localhost -p 26379 --user operator --tls --insecure --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null
+    }
+
+    # standing: prints how this sentinel stands with its peers. A peer names its connection after the start of its id.
+    #   reached   every peer has a connection to it
+    #   safe      every peer that runs has one, or too few run to hold an election without it
+    #   unheard   the peers could hold an election without it
+    standing() {
+      clients=$(ask_self client list) && peers=$(ask_self sentinel sentinels "$store") || return 1
+      printf '%s\n' "$clients" "$peers" | awk -v declared=3 '
+        match($0, / name=sentinel-[0-9a-f]+-cmd /) { connected[substr($0, RSTART + 15, 8)] = 1 }
+        previous == "runid" { id = substr($0, 1, 8) }
+        previous == "last-ok-ping-reply" {
+          known++
+          if (id in connected) reached++
+          if ($0 <= 2500) running++
+          if ($0 <= 2500 && !(id in connected)) unheard++
+        }
+        { previous = $0 }
+        END {
+          if (reached == known && known >= declared - 1) print "reached"
+          else print (unheard && running > (known + 1) / 2 ? "unheard" : "safe")
+        }'
+    }
+
+    # lead_once_reached: sets the real quorum whenever that is safe, so that a lost peer delays no failover. After two minutes the
+    # address is no longer new, and the quorum stays.
+    lead_once_reached() {
+      # The sentinel reads its users only at its start, so keep the password of that moment.
+      REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password)
+      export REDISCLI_AUTH
+      quorum=1000
+      deadline=$(($(date +%s) + 120))
+      while sleep 1; do
+        now=$(standing) || continue
+        if [ "$(date +%s)" -ge "$deadline" ]; then now=reached; fi
+        wanted=2
+        if [ "$now" = unheard ]; then wanted=1000; fi
+        if [ "$wanted" != "$quorum" ]; then
+          ask_self sentinel set "$store" quorum "$wanted" >/dev/null || continue
+          quorum=$wanted
+        fi
+        [ "$now" != reached ] || return 0
+      done
+    }
+    lead_once_reached &
     sh /scripts/probe.sh renew $$ 4 6 &
     exec redis-server "$state" --sentinel "$@"
 ---
@@ -3256,7 +3795,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '8aa6bc1ac6'
+    hagen.dev/rendered-digest: d45aab5315
 spec:
   replicas: 1
   serviceName: redis-pages-nodes
@@ -3288,7 +3827,7 @@ spec:
         topology.kubernetes.io/zone: zone-c
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: f7e90a01eb
+        hagen.dev/configuration: a8e7a034e8
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -3569,7 +4108,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-pages-bootstrap-aa535b0111
+  name: redis-pages-bootstrap-3ab2a04685
   namespace: cache
   labels:
     app.kubernetes.io/component: job

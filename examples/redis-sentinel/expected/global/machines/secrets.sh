@@ -79,7 +79,7 @@ fi
 if ! "$dry"; then
     mkdir -p "$directory/passwords"
     # git must see nothing here but the vault.
-    [ -e "$directory/.gitignore" ] || printf '*\n!.gitignore\n!vault.yaml\n' >"$directory/.gitignore"
+    [ -s "$directory/.gitignore" ] || printf '*\n!.gitignore\n!vault.yaml\n' >"$directory/.gitignore"
 fi
 
 # quietly COMMAND…: shows its messages only if it fails.
@@ -106,10 +106,14 @@ for name in $extra_names; do
 done
 if [ -f "$directory/names" ]; then extra_names="$extra_names $(tr '\r\n' '  ' <"$directory/names")"; fi
 
+# These functions also run with the openssl of macOS, LibreSSL 3.3. It signs with SHA-1 unless a digest is named, its `genpkey`
+# spells out the curve instead of naming it, and its `verify` has no -partial_chain. Servers refuse the first two.
 new_key() {
-    quietly openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out "$1.new"
+    quietly openssl ecparam -genkey -name prime256v1 -noout -out "$1.new"
     mv "$1.new" "$1"
 }
+certificate_has() { openssl x509 -in "$1" -noout -text 2>/dev/null | grep -Ei "$2" >/dev/null; }
+has_unnamed_curve() { certificate_has "$1" '^ *Field Type:'; }
 
 # given NAME: prints the directory of your own authority for that store, if you passed one.
 given() { if [ -n "$given_authority" ] && [ -d "$given_authority/$1" ]; then echo "$given_authority/$1"; else echo "$given_authority"; fi; }
@@ -128,8 +132,7 @@ authority() {
     done
     if [ -n "$given_authority" ]; then
         for file in ca.crt ca.key; do [ -r "$from/$file" ] || fail "cannot read $from/$file"; done
-        openssl x509 -in "$from/ca.crt" -noout -text 2>/dev/null | grep -F CA:TRUE >/dev/null ||
-            fail "$from/ca.crt does not begin with the certificate of an authority, in PEM form"
+        certificate_has "$from/ca.crt" CA:TRUE || fail "$from/ca.crt does not begin with the certificate of an authority, in PEM form"
         openssl x509 -in "$from/ca.crt" -noout -checkend 0 >/dev/null || fail "$from/ca.crt has expired"
         if [ "$from" = "$given_authority" ] && [ $((signs += 1)) = 2 ]; then
             note "one authority signs for several stores, so each accepts the others' certificates. $given_authority/$1/ may hold another"
@@ -147,8 +150,10 @@ authority() {
         new_key "$at/ca.key"
         printf '%s\n' '[req]' distinguished_name=req x509_extensions=authority '[authority]' basicConstraints=critical,CA:TRUE,pathlen:0 \
             keyUsage=critical,keyCertSign,cRLSign subjectKeyIdentifier=hash >"$at/settings"
-        quietly openssl req -x509 -new -config "$at/settings" -key "$at/ca.key" -days 3650 \
+        quietly openssl req -x509 -new -sha256 -config "$at/settings" -key "$at/ca.key" -days 3650 \
             -subj "/CN=${1:0:50} $(openssl rand -hex 4)" -out "$at/ca.crt"
+    elif has_unnamed_curve "$at/ca.crt"; then
+        fail "the authority $1 has a key that servers refuse. Move $at away, run this again, and install all its certificates anew"
     fi
 }
 
@@ -168,7 +173,8 @@ certificate() {
         subjectKeyIdentifier=hash authorityKeyIdentifier=keyid "subjectAltName=${names#,}")
     if [ -s "$at/tls.key" ] && [ "$(cat "$at/extensions" 2>/dev/null)" = "$wanted" ] &&
         openssl x509 -in "$at/tls.crt" -noout -checkend $((60 * 86400)) >/dev/null 2>&1 &&
-        openssl verify -partial_chain -CAfile "${from:-$signer}/ca.crt" "$at/tls.crt" >/dev/null 2>&1; then
+        ! certificate_has "$at/tls.crt" 'Signature Algorithm: .*sha1|^ *Field Type:' &&
+        openssl verify -CAfile "${from:-$signer}/ca.crt" "$at/tls.crt" >/dev/null 2>&1; then
         return 0
     fi
     changes "issue the certificate $1" || return 0
@@ -176,11 +182,11 @@ certificate() {
     [ -r "$key" ] || fail "the authority $2 is your own: pass --authority again"
     mkdir -p "$at"
     # A renewal keeps the key. etcd reads both files at every handshake, and could otherwise see a pair that does not match.
-    [ -s "$at/tls.key" ] || new_key "$at/tls.key"
+    if [ ! -s "$at/tls.key" ] || has_unnamed_curve "$at/tls.crt"; then new_key "$at/tls.key"; fi
     echo "$wanted" >"$at/extensions.new"
-    quietly openssl req -new -key "$at/tls.key" -subj "/CN=$3" -out "$at/tls.csr"
+    quietly openssl req -new -sha256 -key "$at/tls.key" -subj "/CN=$3" -out "$at/tls.csr"
     quietly openssl x509 -req -in "$at/tls.csr" -CA "$signer/ca.crt" -CAkey "$key" -set_serial "0x$(openssl rand -hex 16)" \
-        -days 397 -extfile "$at/extensions.new" -out "$at/tls.crt.new"
+        -days 397 -sha256 -extfile "$at/extensions.new" -out "$at/tls.crt.new"
     openssl verify -CAfile "$signer/ca.crt" "$at/tls.crt.new" >/dev/null 2>&1 ||
         fail "the servers could not verify the certificate $1: ca.crt must also hold every authority above yours, up to the root"
     mv "$at/tls.crt.new" "$at/tls.crt"
@@ -207,6 +213,8 @@ trap 'rm -rf "$directory/made" "$directory/machines.new"' EXIT
 read_value() {
     value=$(tr -d '\r' <"$directory/passwords/$1")
     value=${value#$'\xef\xbb\xbf'}
+    # The key of a Google service account is JSON, which means the same in one line.
+    if [[ $value == \{*'"type"'*\} ]]; then value=${value//$'\n'/}; fi
     if [ -z "$value" ] || [[ $value == *$'\n'* ]]; then fail "$directory/passwords/$1 must hold exactly one line"; fi
 }
 # Each of these writes one line in the syntax of the program that reads it.

@@ -97,6 +97,72 @@ data:
       mv "$staged" /data/dump.rdb
     done
 
+    # remove_temporary_files DATA: Redis never removes the files of a snapshot, a rewrite or a sync during which it was killed. Each
+    # can be as large as the data.
+    remove_temporary_files() {
+      for leftover in "$1"/temp-*.rdb "$1"/temp-rewriteaof-*.aof "$1"/appendonlydir/temp-*; do
+        [ -f "$leftover" ] || continue
+        rm -f "$leftover" && echo "${0##*/}: removed the unfinished file $leftover"
+      done
+    }
+
+    # keep_copy DATA FILE: copies an append-only file before its repair.
+    keep_copy() {
+      copy=$1/damaged-$(date -u +%Y%m%dT%H%M%SZ)-${2##*/}
+      if ! cp "$2" "$copy" || ! sync "$copy"; then
+        rm -f "$copy"
+        echo "${0##*/}: cannot keep a copy of $2, so it is not repaired; check the free space" >&2
+        return 1
+      fi
+      echo "${0##*/}: kept the damaged file as $copy"
+    }
+
+    # written_length FILE: prints the length of a file without the zeros at its end. It reads blocks of 64 KiB from the end.
+    written_length() {
+      block=$((($(wc -c <"$1") - 1) / 65536))
+      while :; do
+        # A block that cannot be read must not count as zeros.
+        written=$(dd if="$1" bs=65536 skip="$block" count=1 2>/dev/null | od -A n -v -t u1 | awk '
+          { for (i = 1; i <= NF; i++) if ($i != 0) last = count + i; count += NF }
+          END { print last + 0; exit !count }') || return 1
+        if [ "$written" -gt 0 ] || [ "$block" = 0 ]; then break; fi
+        block=$((block - 1))
+      done
+      echo $((block * 65536 + written))
+    }
+
+    # cut_zeros DATA FILE: after a power loss, the file can end in zeros where the last writes never reached the disk. A command ends
+    # in a line feed, so these zeros belong to no complete one. Redis itself drops an incomplete last command, and still refuses
+    # any other damage.
+    cut_zeros() {
+      [ "$(tail -c 1 "$2" | od -A n -t u1 | tr -d ' ')" = 0 ] || return 0
+      length=$(written_length "$2") && keep_copy "$1" "$2" || return 1
+      echo "${0##*/}: cutting $(($(wc -c <"$2") - length)) zeros off the end of $2"
+      truncate -s "$length" "$2"
+    }
+
+    # cut_at_damage DATA FILE: drops the first damaged command, and all that follow. Only a person asks for this (primary-lost.md).
+    cut_at_damage() {
+      checker=$(command -v valkey-check-aof) || checker=redis-check-aof
+      keep_copy "$1" "$2" && echo y | "$checker" --fix "$2"
+    }
+
+    # prepare_data DATA: call it only while no server uses the directory. If a step fails, Redis says what is wrong with its files.
+    prepare_data() {
+      remove_temporary_files "$1" || true
+      # The request is for this start only: later damage needs a new decision.
+      repair=cut_zeros
+      if [ -e "$1/cut-at-damage" ] && rm -f "$1/cut-at-damage"; then repair=cut_at_damage; fi
+
+      # Redis appends only to the last incremental file in its manifest.
+      manifest=$1/appendonlydir/appendonly.aof.manifest
+      [ -r "$manifest" ] || return 0
+      newest=$(awk '$1 == "file" && / type i/ { name = $2 } END { print name }' "$manifest")
+      [ -f "$1/appendonlydir/$newest" ] || return 0
+      "$repair" "$1" "$1/appendonlydir/$newest" || true
+    }
+    prepare_data /data
+
     if grep -qx 'appendonly no' /run/redis/redis.conf; then
       # This file is no longer updated, and would bring old data back if it were switched on again.
       [ ! -d /data/appendonlydir ] || mv /data/appendonlydir "/data/appendonlydir.$(date -u +%Y%m%dT%H%M%SZ)"
@@ -118,7 +184,7 @@ data:
     load_renewed_certificates() {
       while sleep 20; do
         [ "$(fingerprint "$mounted")" != "$(fingerprint "$loaded")" ] || continue
-        if sh /scripts/cli.sh config set tls-cert-file "$mounted/tls.crt" >/dev/null; then
+        if timeout 10 sh /scripts/cli.sh config set tls-cert-file "$mounted/tls.crt" >/dev/null; then
           record_certificate
           echo 'start.sh: the renewed certificate is served'
         fi
@@ -130,7 +196,11 @@ data:
       load_renewed_certificates &
     fi
 
-    exec redis-server /run/redis/redis.conf
+    # Redis 8's image bundles JSON, search, time series and Bloom filters. Its entrypoint would load them, but this script replaces it.
+    for module in /usr/local/lib/redis/modules/*.so; do
+      if [ -s "$module" ] && [ -x "$module" ]; then set -- "$@" --loadmodule "$module"; fi
+    done
+    exec redis-server /run/redis/redis.conf "$@"
   cli.sh: |
     #!/bin/sh
     # Runs redis-cli as the operator against the server in this pod: cli.sh COMMAND...
@@ -241,11 +311,45 @@ data:
       printf '%s: refused: %s\n' "${0##*/}" "$*" >&2
       exit 3
     }
+    # spare_memory: prints the bytes that the host has available, or that the limit of the container or of the process leaves.
+    # Unknown prints nothing.
+    spare_memory() {
+      {
+        awk '$1 == "MemAvailable:" { printf "%.0f\n", $2 * 1024 }' /proc/meminfo || true
+        awk '/^Max data size/ && $4 != "unlimited" { print $4 }' /proc/self/limits || true
+        awk 'FNR == NR { limit = $1; next } $1 == "anon" && limit != "max" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.stat || true
+        awk 'FNR == NR { limit = $1; next } $1 == "total_rss" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat || true
+      } 2>/dev/null | sort -n | head -n 1
+    }
+
+    # saved_memory: prints the bytes that the server used when it wrote the snapshot that was checked last. Unknown prints nothing.
+    saved_memory() { sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | sort -n | tail -n 1; }
+
+    # check_within KIB PROGRAM FILE: the program loads each key whole. Without a limit of its own, the kernel would kill the
+    # container, or a server beside it. A program that aborts writes no core file.
+    # shellcheck disable=SC3045  # dash, bash and BusyBox have these options
+    check_within() (
+      ulimit -c 0
+      [ -z "$1" ] || ulimit -d "$1"
+      "$2" "$3" || exit 1
+    )
+
+    # lacked_memory KIB: whether that limit may have stopped the check. Redis 7 reports that like a damaged value.
+    lacked_memory() {
+      [ -n "$1" ] && ! grep -q -e 'RDB CRC error' -e 'Invalid object type' "$work/checked" || return 1
+      # The allocator takes up to a third more than the data, and the program needs some memory to start.
+      saved=$(saved_memory)
+      [ $((${saved:-0} / 768 + 32768)) -gt "$1" ]
+    }
+
     # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
     # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
-    # either.
+    # either. A check that cannot run to its end says so, and stops no backup and no restore.
     snapshot() {
       why=
+      : >"$work/checked"
       # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
       case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
       REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
@@ -253,13 +357,18 @@ data:
       esac
       [ "$(tail -c 9 "$1" | od -A n -t x1 -N 1 | tr -d ' ')" = ff ] || why=${why:-'its end is missing'}
       [ -z "$why" ] || return 1
-      for check in valkey-check-rdb redis-check-rdb; do
-        command -v "$check" >/dev/null || continue
-        if "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
-        why="$check: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
-        if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
-        return 1
-      done
+
+      if ! check=$(command -v valkey-check-rdb || command -v redis-check-rdb); then
+        echo "note: the keys in ${1##*/} were not checked, because redis-check-rdb is not installed" >&2
+        return 0
+      fi
+      # Three quarters of the spare memory, in KiB.
+      room=$(spare_memory | awk '{ printf "%.0f", ($1 > 0 ? $1 : 0) * 0.75 / 1024 + 1 }')
+      if check_within "$room" "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
+      why="${check##*/}: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
+      if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
+      lacked_memory "$room" || return 1
+      echo "note: not all keys in ${1##*/} were checked, because the check has only $((room / 1024)) MiB here" >&2
     }
 
     work=$(mktemp -d)
@@ -269,11 +378,10 @@ data:
 
     cat >"$received" || refuse 'the volume has no room for the snapshot'
     [ "$(sha256sum <"$received" | cut -d ' ' -f 1)" = "$1" ] || refuse 'the snapshot does not match the manifest (sha256)'
-    : >"$work/checked"
     snapshot "$received" || refuse "Redis could not load the snapshot: $why"
 
     # A full server uses a little more than its limit. With much more, the container would run out of memory at every start.
-    needed=$(sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | head -n 1)
+    needed=$(saved_memory)
     memory=$(sed -n 's/^maxmemory //p' /run/redis/redis.conf)
     [ "${needed:-0}" -le $((memory * 5 / 4)) ] ||
       refuse "the snapshot needs about $((needed / 1048576)) MiB, and the server has $((memory / 1048576)) MiB. Raise \`memory\` first."
@@ -281,7 +389,8 @@ data:
 
     mv "$received" "$staged"
     sync
-    if ! sh /scripts/cli.sh shutdown </dev/null; then
+    # The server first saves its keys.
+    if ! timeout 600 sh /scripts/cli.sh shutdown </dev/null; then
       # Otherwise the next restart would restore the snapshot unasked.
       rm "$staged"
       refuse 'the server does not stop; check its log and the free space on its volume'
@@ -365,6 +474,11 @@ data:
     # Opt-in regions refuse the tokens of the global STS, which also fails with us-east-1.
     export AWS_STS_REGIONAL_ENDPOINTS=regional
 
+    # These limits count only time without progress. With rclone's defaults, a store that hangs would hold up the others for hours.
+    export RCLONE_CONTIMEOUT="${RCLONE_CONTIMEOUT:-20s}" RCLONE_TIMEOUT="${RCLONE_TIMEOUT:-1m}"
+    export RCLONE_LOW_LEVEL_RETRIES="${RCLONE_LOW_LEVEL_RETRIES:-3}" RCLONE_RETRIES="${RCLONE_RETRIES:-2}"
+
+
     # store: an S3 bucket
     upload_1() (
       set -eu
@@ -387,12 +501,15 @@ data:
       say "$to: $taken is complete"
       # Delete nothing: the store keeps objects immutable and expires them by its own rule.
     )
-    # Run it in the background, so that an error still aborts it (`f || …` would disable that).
-    upload_1 &
-    wait "$!" || {
+    # In `f || …` an error would not abort the function, and in the background it would outlive an interrupted script.
+    set +e
+    upload_1
+    uploaded=$?
+    set -e
+    if [ "$uploaded" != 0 ]; then
       echo 'store: FAILED' >&2
       failed=$((failed + 1))
-    }
+    fi
     [ "$failed" = 0 ] || fail "$failed of 1 destinations failed"
     say "done: $taken, 1 destinations"
   snapshot.sh: |
@@ -443,11 +560,45 @@ data:
       printf '%s: %s\n' "${0##*/}" "$*" >&2
       exit 1
     }
+    # spare_memory: prints the bytes that the host has available, or that the limit of the container or of the process leaves.
+    # Unknown prints nothing.
+    spare_memory() {
+      {
+        awk '$1 == "MemAvailable:" { printf "%.0f\n", $2 * 1024 }' /proc/meminfo || true
+        awk '/^Max data size/ && $4 != "unlimited" { print $4 }' /proc/self/limits || true
+        awk 'FNR == NR { limit = $1; next } $1 == "anon" && limit != "max" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.stat || true
+        awk 'FNR == NR { limit = $1; next } $1 == "total_rss" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat || true
+      } 2>/dev/null | sort -n | head -n 1
+    }
+
+    # saved_memory: prints the bytes that the server used when it wrote the snapshot that was checked last. Unknown prints nothing.
+    saved_memory() { sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | sort -n | tail -n 1; }
+
+    # check_within KIB PROGRAM FILE: the program loads each key whole. Without a limit of its own, the kernel would kill the
+    # container, or a server beside it. A program that aborts writes no core file.
+    # shellcheck disable=SC3045  # dash, bash and BusyBox have these options
+    check_within() (
+      ulimit -c 0
+      [ -z "$1" ] || ulimit -d "$1"
+      "$2" "$3" || exit 1
+    )
+
+    # lacked_memory KIB: whether that limit may have stopped the check. Redis 7 reports that like a damaged value.
+    lacked_memory() {
+      [ -n "$1" ] && ! grep -q -e 'RDB CRC error' -e 'Invalid object type' "$work/checked" || return 1
+      # The allocator takes up to a third more than the data, and the program needs some memory to start.
+      saved=$(saved_memory)
+      [ $((${saved:-0} / 768 + 32768)) -gt "$1" ]
+    }
+
     # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
     # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
-    # either.
+    # either. A check that cannot run to its end says so, and stops no backup and no restore.
     snapshot() {
       why=
+      : >"$work/checked"
       # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
       case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
       REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
@@ -455,30 +606,55 @@ data:
       esac
       [ "$(tail -c 9 "$1" | od -A n -t x1 -N 1 | tr -d ' ')" = ff ] || why=${why:-'its end is missing'}
       [ -z "$why" ] || return 1
-      for check in valkey-check-rdb redis-check-rdb; do
-        command -v "$check" >/dev/null || continue
-        if "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
-        why="$check: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
-        if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
-        return 1
-      done
+
+      if ! check=$(command -v valkey-check-rdb || command -v redis-check-rdb); then
+        echo "note: the keys in ${1##*/} were not checked, because redis-check-rdb is not installed" >&2
+        return 0
+      fi
+      # Three quarters of the spare memory, in KiB.
+      room=$(spare_memory | awk '{ printf "%.0f", ($1 > 0 ? $1 : 0) * 0.75 / 1024 + 1 }')
+      if check_within "$room" "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
+      why="${check##*/}: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
+      if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
+      lacked_memory "$room" || return 1
+      echo "note: not all keys in ${1##*/} were checked, because the check has only $((room / 1024)) MiB here" >&2
     }
 
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
+    trap 'exit 1' HUP INT TERM
     REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password)
     export REDISCLI_AUTH
 
-    # ask SECONDS ARGUMENT…: the answer goes to $work/said.
+    # while_growing SECONDS FILE COMMAND…: ends the program once FILE has not grown for that time, or when this script has ended.
+    # A frozen server closes no connection, so a client would wait for ever, and a fixed limit would cut off a long transfer.
+    while_growing() {
+      growing_status=0
+      sh -c '
+        script=$1 patience=$2 file=$3 size= still=0
+        shift 3
+        while sleep 1 && kill -0 $$; do
+          before=$size
+          size=$(wc -c <"$file")
+          if [ "$size" = "$before" ]; then still=$((still + 1)); else still=0; fi
+          if [ "$still" -ge "$patience" ] || ! kill -0 "$script"; then kill -KILL $$; fi
+        done >/dev/null 2>&1 &
+        exec "$@"
+      ' sh "$$" "$@" || growing_status=$?
+      [ "$growing_status" != 137 ] || echo "$3 made no progress for ${1}s, or was killed" >&2
+      return "$growing_status"
+    }
+
+    # ask SECONDS FILE ARGUMENT…: gives up if FILE does not grow for that time. The answer goes to $work/said.
     ask() {
-      seconds=$1
-      shift
-      timeout "$seconds" redis-cli -e -h redis-jobs.notes.svc -p 6379 --user operator "$@" </dev/null >"$work/said" 2>&1
+      seconds=$1 growing=$2
+      shift 2
+      while_growing "$seconds" "$growing" redis-cli -e -h redis-jobs.notes.svc -p 6379 --user operator "$@" </dev/null >"$work/said" 2>&1
     }
 
     # --- 1. Wait for the server. It may be restarting, and network policies admit a new pod only after some seconds.
     deadline=$(($(date +%s) + ${HAGEN_WAIT:-40}))
-    until ask 5 dbsize; do
+    until ask 5 /dev/null dbsize; do
       [ "$(date +%s)" -lt "$deadline" ] || fail "the server does not answer: no backup. $(cat "$work/said")"
       sleep 1
     done
@@ -490,7 +666,7 @@ data:
     file="$set_dir/shard-0.rdb"
     mkdir "$set_dir"
     echo 0 >"$work/sources"
-    ask 3600 --rdb "$file" || fail "the server could not be read: no backup. $(cat "$work/said")"
+    ask 900 "$file" --rdb "$file" || fail "the server could not be read: no backup. $(cat "$work/said")"
 
     checked=0
     snapshot "$file" || checked=$?
@@ -970,7 +1146,7 @@ spec:
                   cpu: '50m'
                   memory: '256Mi'
                 limits:
-                  memory: '256Mi'
+                  memory: '1280Mi'
               securityContext:
                 allowPrivilegeEscalation: false
                 capabilities:

@@ -66,7 +66,7 @@ data:
     load_renewed_certificates() {
       while sleep 20; do
         [ "$(fingerprint "$mounted")" != "$(fingerprint "$loaded")" ] || continue
-        if sh /scripts/cli.sh config set tls-cert-file "$mounted/tls.crt" >/dev/null; then
+        if timeout 10 sh /scripts/cli.sh config set tls-cert-file "$mounted/tls.crt" >/dev/null; then
           record_certificate
           echo 'start.sh: the renewed certificate is served'
         fi
@@ -78,7 +78,11 @@ data:
       load_renewed_certificates &
     fi
 
-    exec redis-server /run/redis/redis.conf
+    # Redis 8's image bundles JSON, search, time series and Bloom filters. Its entrypoint would load them, but this script replaces it.
+    for module in /usr/local/lib/redis/modules/*.so; do
+      if [ -s "$module" ] && [ -x "$module" ]; then set -- "$@" --loadmodule "$module"; fi
+    done
+    exec redis-server /run/redis/redis.conf "$@"
   cli.sh: |
     #!/bin/sh
     # Runs redis-cli as the operator against the server in this pod: cli.sh COMMAND...

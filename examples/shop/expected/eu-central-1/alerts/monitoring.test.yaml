@@ -109,12 +109,10 @@ tests:
       - eval_time: '25m'
         alertname: ConfigurationReloadFailing
         exp_alerts: []
-  - name: 'NotificationsFailing: each send fails'
+  - name: 'NotificationsFailing: each attempt fails'
     interval: '1m'
     input_series:
       - series: 'prometheus_notifications_errors_total{alertmanager="http://a:9093/api/v2/alerts"}'
-        values: '0+1x30'
-      - series: 'prometheus_notifications_dropped_total{}'
         values: '0+1x30'
     alert_rule_test:
       - eval_time: '25m'
@@ -131,25 +129,32 @@ tests:
               escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/NotificationsFailing
               summary: Alerts do not reach an Alertmanager
-              threshold: no error for five minutes
-  - name: 'NotificationsFailing: all arrive'
+              threshold: failures go on for more than 2 min
+  - name: 'NotificationsFailing: none fails'
     interval: '1m'
     input_series:
       - series: 'prometheus_notifications_errors_total{alertmanager="http://a:9093/api/v2/alerts"}'
-        values: '0+0x30'
-      - series: 'prometheus_notifications_dropped_total{}'
         values: '0+0x30'
     alert_rule_test:
       - eval_time: '25m'
         alertname: NotificationsFailing
         exp_alerts: []
-  - name: 'ReceiverFailing: each request fails'
+  - name: 'NotificationsFailing: the failures end soon'
+    interval: '1m'
+    input_series:
+      - series: 'prometheus_notifications_errors_total{alertmanager="http://a:9093/api/v2/alerts"}'
+        values: '0+0x19 1+1x2 3+0x30'
+    alert_rule_test:
+      - eval_time: '25m'
+        alertname: NotificationsFailing
+        exp_alerts: []
+  - name: 'ReceiverFailing: each attempt fails'
     interval: '1m'
     input_series:
       - series: 'alertmanager_notification_requests_failed_total{integration="pagerduty"}'
-        values: '0+1x30'
+        values: '0+1x34'
     alert_rule_test:
-      - eval_time: '25m'
+      - eval_time: '29m'
         alertname: ReceiverFailing
         exp_alerts:
           - exp_labels:
@@ -164,21 +169,30 @@ tests:
               escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/ReceiverFailing
               summary: Alertmanager cannot reach a receiver
-              threshold: no request fails for five minutes
+              threshold: failures go on for more than 2 min
   - name: 'ReceiverFailing: none fails'
     interval: '1m'
     input_series:
       - series: 'alertmanager_notification_requests_failed_total{integration="pagerduty"}'
-        values: '0+0x30'
+        values: '0+0x34'
     alert_rule_test:
-      - eval_time: '25m'
+      - eval_time: '29m'
         alertname: ReceiverFailing
         exp_alerts: []
-  - name: 'RuleEvaluationFailing: each evaluation fails'
+  - name: 'ReceiverFailing: the failures end soon'
+    interval: '1m'
+    input_series:
+      - series: 'alertmanager_notification_requests_failed_total{integration="pagerduty"}'
+        values: '0+0x19 1+1x2 3+0x34'
+    alert_rule_test:
+      - eval_time: '29m'
+        alertname: ReceiverFailing
+        exp_alerts: []
+  - name: 'RuleEvaluationFailing: each attempt fails'
     interval: '1m'
     input_series:
       - series: 'prometheus_rule_evaluation_failures_total{rule_group="a;b"}'
-        values: '0+2x30'
+        values: '0+1x30'
     alert_rule_test:
       - eval_time: '25m'
         alertname: RuleEvaluationFailing
@@ -195,12 +209,21 @@ tests:
               escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/RuleEvaluationFailing
               summary: A group of rules cannot be evaluated
-              threshold: no evaluation fails
+              threshold: failures go on for more than 2 min
   - name: 'RuleEvaluationFailing: none fails'
     interval: '1m'
     input_series:
       - series: 'prometheus_rule_evaluation_failures_total{rule_group="a;b"}'
         values: '0+0x30'
+    alert_rule_test:
+      - eval_time: '25m'
+        alertname: RuleEvaluationFailing
+        exp_alerts: []
+  - name: 'RuleEvaluationFailing: the failures end soon'
+    interval: '1m'
+    input_series:
+      - series: 'prometheus_rule_evaluation_failures_total{rule_group="a;b"}'
+        values: '0+0x19 1+1x2 3+0x30'
     alert_rule_test:
       - eval_time: '25m'
         alertname: RuleEvaluationFailing

@@ -1029,7 +1029,7 @@ spec:
       interval: '30s'
       rules:
         - alert: RuleEvaluationFailing
-          expr: 'sum by (rule_group) (increase(prometheus_rule_evaluation_failures_total[5m])) > 0'
+          expr: 'sum by (rule_group) (increase(prometheus_rule_evaluation_failures_total[3m])) > 0'
           for: '5m'
           labels:
             component: monitoring
@@ -1042,7 +1042,7 @@ spec:
             escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/RuleEvaluationFailing
             summary: A group of rules cannot be evaluated
-            threshold: no evaluation fails
+            threshold: failures go on for more than 2 min
         - alert: AlertmanagerMissing
           expr: |-
             max(prometheus_notifications_alertmanagers_discovered) < 1
@@ -1063,9 +1063,9 @@ spec:
             threshold: at least one
         - alert: NotificationsFailing
           expr: |-
-            sum(rate(prometheus_notifications_errors_total[5m])) > 0
+            sum(rate(prometheus_notifications_errors_total[3m])) > 0
             or
-            sum(rate(prometheus_notifications_dropped_total[5m])) > 0
+            sum(rate(prometheus_notifications_dropped_total[3m])) > 0
           for: '5m'
           labels:
             component: monitoring
@@ -1078,10 +1078,10 @@ spec:
             escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/NotificationsFailing
             summary: Alerts do not reach an Alertmanager
-            threshold: no error for five minutes
+            threshold: failures go on for more than 2 min
         - alert: ReceiverFailing
-          expr: 'sum by (integration) (rate(alertmanager_notification_requests_failed_total[5m])) > 0'
-          for: '5m'
+          expr: 'sum by (integration) (rate(alertmanager_notification_requests_failed_total[7m])) > 0'
+          for: '9m'
           labels:
             component: monitoring
             region: eu-central-1
@@ -1093,7 +1093,7 @@ spec:
             escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ReceiverFailing
             summary: Alertmanager cannot reach a receiver
-            threshold: no request fails for five minutes
+            threshold: failures go on for more than 2 min
         - alert: ConfigurationReloadFailing
           expr: |-
             prometheus_config_last_reload_successful == 0

@@ -86,6 +86,39 @@ inhibit_rules:
       - region
       - component
       - cluster
+  # The page about transaction ids mutes their warning.
+  -
+    source_matchers:
+      - 'alertname="PostgresTransactionIdsRunOut"'
+      - 'cluster!=""'
+    target_matchers:
+      - 'alertname=~"PostgresTransactionIdsHigh"'
+    equal:
+      - system
+      - region
+      - cluster
+  # The page about a pool's clients mutes their warning.
+  -
+    source_matchers:
+      - 'alertname="PgbouncerClientsRunOut"'
+      - 'cluster!=""'
+    target_matchers:
+      - 'alertname=~"PgbouncerClientsHigh"'
+    equal:
+      - system
+      - region
+      - cluster
+  # The page about the memory of a Redis mutes its warning.
+  -
+    source_matchers:
+      - 'alertname="RedisMemoryRunsOut"'
+      - 'cluster!=""'
+    target_matchers:
+      - 'alertname=~"RedisMemoryHigh"'
+    equal:
+      - system
+      - region
+      - cluster
   # If the leader is missing, members are missing too, and the routers find no primary.
   -
     source_matchers:

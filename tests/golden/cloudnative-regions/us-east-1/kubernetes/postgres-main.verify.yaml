@@ -245,6 +245,7 @@ data:
         [ "$try" != 30 ] || fail "$server takes no transaction"
         sleep 5
     done
+    say "waiting until $segment is archived"
     deadline=$((SECONDS + 360))
     until [ "$(query "SELECT last_archived_wal >= '$segment' COLLATE \"C\" FROM pg_stat_archiver")" = t ]; do
         [ "$SECONDS" -lt "$deadline" ] || { say "$segment is not archived yet; trying without it" >&2; break; }

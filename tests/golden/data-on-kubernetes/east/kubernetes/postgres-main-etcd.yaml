@@ -76,7 +76,7 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
-  # Keep the volumes. A member without its data must be removed, added again, and started as part of an existing cluster.
+  # Keep the volumes. A member that has lost its data needs rejoin-etcd.sh.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -163,8 +163,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            # Read only if there is no data. Set `existing` for a member that lost its volume (see README.md of the region).
-            - {name: ETCD_INITIAL_CLUSTER_STATE, value: new}
+            # A member without data creates a cluster. While rejoin-etcd.sh runs, this ConfigMap makes it join the others instead.
+            - name: ETCD_INITIAL_CLUSTER_STATE
+              valueFrom:
+                configMapKeyRef:
+                  name: postgres-main-etcd.joining
+                  key: state
+                  optional: true
           ports:
             - name: client
               containerPort: 2379

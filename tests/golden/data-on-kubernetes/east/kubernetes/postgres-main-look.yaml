@@ -23,6 +23,12 @@ data:
     data=/restore/data
     trap 'exit 0' TERM
 
+    # A frozen server accepts a connection and never answers. This limits the login of psql, pg_dump and pgBackRest.
+    export PGCONNECT_TIMEOUT=30
+    # briefly COMMAND...: for a call that a working server answers at once. With --foreground, Ctrl-C still reaches it.
+    # shellcheck disable=SC2317  # not every script has such a call
+    briefly() { timeout --foreground --verbose 120 "$@"; }
+
     # A server that accepts reads pauses its replay where the primary raised a limit such as max_connections (F-PG-20). That looks
     # like the pause at the target, but the control file then has the higher value. So the copy restarts with that value.
     declare -A copy_limits=()
@@ -41,7 +47,7 @@ data:
     # replay_copy BIN DATA LOG OPTIONS CLIENT...: starts a restored copy, and waits for its replay. CLIENT runs the query that follows it.
     # Sets `state` to "target" or "end". Fails if the server stops before that.
     replay_copy() {
-        local name options
+        local name options reported=$SECONDS
         local query="SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'end' WHEN pg_is_wal_replay_paused() THEN 'target' END"
         state=
         while raise_copy_limits "$1" "$2"; do
@@ -53,6 +59,10 @@ data:
             "$1/pg_ctl" --pgdata="$2" --wait --timeout=86400 --log="$3" --options="$options" start || continue
             until state=$("${@:5}" "$query") && [ -n "$state" ]; do
                 "$1/pg_ctl" --pgdata="$2" status >/dev/null || break
+                if [ $((SECONDS - reported)) -ge 60 ]; then
+                    echo "waiting for the replay of the WAL; its log is $3"
+                    reported=$SECONDS
+                fi
                 sleep 1
             done
         done
@@ -65,7 +75,7 @@ data:
     echo 'local all all trust' >/tmp/hba
     # Override the primary's restored settings: no TCP port, no archiving, little memory, no synchronous standby.
     options="-p 5432 -c listen_addresses='' -c unix_socket_directories=/tmp -c archive_mode=off -c max_logical_replication_workers=0 -c cron.launch_active_jobs=off -c ssl=off -c hba_file=/tmp/hba -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off"
-    ask() { psql --no-psqlrc --host=/tmp --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$1"; }
+    ask() { briefly psql --no-psqlrc --host=/tmp --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$1"; }
     replay_copy "$BIN" "$data" /restore/log "$options" ask || { tail -n 20 /restore/log >&2; exit 1; }
     last=$(ask "SELECT coalesce(pg_last_xact_replay_timestamp()::text, 'none after the backup')")
     echo "at the $state; the last transaction in it: $last" | tee /tmp/there

@@ -553,7 +553,7 @@ spec:
         hagen.dev/region: east
       annotations:
         # A change replaces the pod, because the kubelet takes a minute or more to update a mounted ConfigMap.
-        hagen.dev/config-digest: d32296d5ccfac383
+        hagen.dev/config-digest: '1766c2d4c3abfe22'
     spec:
       serviceAccountName: postgres-main.settings
       automountServiceAccountToken: false

@@ -169,7 +169,7 @@ metadata:
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
     kustomize.toolkit.fluxcd.io/substitute: disabled
-    hagen.dev/rendered-digest: '977a196b6d29387e'
+    hagen.dev/rendered-digest: '01bf5e34e971d4ab'
 data:
   patroni.yml: |
     # Name, addresses and passwords come from PATRONI_… in each pod's environment. PostgreSQL parameters are in bootstrap.dcs:
@@ -213,7 +213,7 @@ data:
           use_pg_rewind: true
           use_slots: true
           recovery_conf:
-            restore_command: 'pgbackrest --stanza=main archive-get %f "%p"'
+            restore_command: 'if test -x /etc/patroni/fetch-wal.sh; then /etc/patroni/fetch-wal.sh %f "%p" pgbackrest --stanza=main archive-get; else pgbackrest --stanza=main archive-get %f "%p"; fi'
           parameters:
             wal_level: replica
             hot_standby: 'on'
@@ -439,8 +439,15 @@ data:
     keep='postgres replicator rewinder monitor'
 
     refuse() { printf 'login.sh: refused: %s\n' "$*" >&2; exit 3; }
+    # A frozen server accepts a connection and never answers. This limits the login of psql, pg_dump and pgBackRest.
+    export PGCONNECT_TIMEOUT=30
+    # briefly COMMAND...: for a call that a working server answers at once. With --foreground, Ctrl-C still reaches it.
+    # shellcheck disable=SC2317  # not every script has such a call
+    briefly() { timeout --foreground --verbose 120 "$@"; }
+    # A statement that waits for a lock would outlast psql.
+    export PGOPTIONS='-c lock_timeout=60s'
     ask() {
-        "$psql" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --host=/run/postgresql --port=5432 \
+        briefly "$psql" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --host=/run/postgresql --port=5432 \
             --username=postgres --set=role="${role:-}" --set=database="$database" --dbname="$database" "$@"
     }
 
@@ -456,7 +463,8 @@ data:
         *) misused "expected set, add, end or list" ;;
     esac
     export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment}
-    [ "$(ask --command='SELECT pg_is_in_recovery()')" = f ] || refuse "this member is not the primary"
+    is_standby=$(ask --command='SELECT pg_is_in_recovery()') || refuse "PostgreSQL does not answer here"
+    [ "$is_standby" = f ] || refuse "this member is not the primary"
 
     # Reads the first line of standard input into an environment variable for psql.
     password() {
@@ -514,6 +522,77 @@ data:
             ask <<<"SELECT rolname || ': ' || (SELECT count(*) FROM pg_stat_activity WHERE usename = rolname) || ' connected' FROM pg_roles WHERE rolcanlogin ORDER BY rolname"
             ;;
     esac
+  fetch-wal.sh: |
+    #!/bin/sh
+    # The restore_command of a standby. It keeps a promotion from waiting for an archive that does not answer.
+    #
+    #     fetch-wal.sh NAME DESTINATION COMMAND...
+    #
+    # PostgreSQL asks the archive about five times before it takes writes, and pgBackRest retries for minutes each time (F-RC-10).
+    # A standby that has streamed does not need those files, so it waits only briefly. The fetch goes on in the background, and
+    # a later call delivers its file: a standby asks again every few seconds.
+    # A server that is replaying the archive always waits, because it would take a missing file for the end of the WAL (F-PG-22).
+    set -eu
+    name=$1 destination=$2
+    shift 2
+
+    # PostgreSQL runs this in the data directory. It empties base/pgsql_tmp at each start, and no backup copies it.
+    fetched=base/pgsql_tmp/pgsql_tmp.archive
+    # Its time is that of the last segment from the archive. It is removed at the end of the archive.
+    replaying=pg_wal/replaying
+    segments='????????????????????????'
+    case $name in
+        *.history) kind=history other_kind=segment ;;
+        *) kind=segment other_kind=history ;;
+    esac
+
+    # Succeeds if the newest WAL did not come from the archive, or if the archive had no more.
+    has_streamed() {
+        [ ! -e recovery.signal ] || return 1
+        [ ! -e "$replaying" ] || set -- -newer "$replaying"
+        [ -n "$(find pg_wal/ -maxdepth 1 -name "$segments" "$@" 2>/dev/null)" ]
+    }
+
+    fetch_patiently() {
+        status=0
+        "$@" "$name" "$destination" || status=$?
+        case $kind:$status in
+            # pg_rewind runs this in another directory.
+            segment:0) [ ! -d pg_wal ] || touch "$replaying" ;;
+            segment:1) rm -f "$replaying" ;;
+        esac
+        exit "$status"
+    }
+
+    deliver() {
+        [ -e "$fetched/$name" ] || return 1
+        if [ "$kind" = history ]; then
+            # PostgreSQL asks for the same history several times.
+            cp "$fetched/$name" "$destination"
+        else
+            mv "$fetched/$name" "$destination" && touch "$replaying"
+        fi
+    }
+
+    # Fails if the last fetch of this kind is still running. The background process keeps the lock until it ends.
+    start_fetch() (
+        flock -n 9 || exit 1
+        # A segment that nobody has asked for again has been streamed since.
+        [ "$kind" = history ] || find "$fetched" -name "$segments" -delete
+        { "$@" "$name" "$fetched/$kind.partial" 9>&- && mv "$fetched/$kind.partial" "$fetched/$name"; } &
+    ) 9>>"$fetched/$kind.lock"
+
+    has_streamed || fetch_patiently "$@"
+
+    # Status 1 means that there is no such file yet. PostgreSQL then streams, or ends its promotion.
+    if deliver; then exit 0; fi
+    mkdir -p "$fetched"
+    start_fetch "$@"
+    # If a fetch of the other kind is overdue, this one would be late too.
+    if flock -n "$fetched/$other_kind.lock" true; then
+        timeout 2 flock "$fetched/$kind.lock" true || true
+    fi
+    deliver
   pgbackrest.conf: |
     # Keys and passphrases come from PGBACKREST_REPO… in the environment.
     [global]

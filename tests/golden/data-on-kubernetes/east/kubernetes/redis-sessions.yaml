@@ -94,6 +94,72 @@ data:
     REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password)
     export REDISCLI_AUTH
 
+    # remove_temporary_files DATA: Redis never removes the files of a snapshot, a rewrite or a sync during which it was killed. Each
+    # can be as large as the data.
+    remove_temporary_files() {
+      for leftover in "$1"/temp-*.rdb "$1"/temp-rewriteaof-*.aof "$1"/appendonlydir/temp-*; do
+        [ -f "$leftover" ] || continue
+        rm -f "$leftover" && echo "${0##*/}: removed the unfinished file $leftover"
+      done
+    }
+
+    # keep_copy DATA FILE: copies an append-only file before its repair.
+    keep_copy() {
+      copy=$1/damaged-$(date -u +%Y%m%dT%H%M%SZ)-${2##*/}
+      if ! cp "$2" "$copy" || ! sync "$copy"; then
+        rm -f "$copy"
+        echo "${0##*/}: cannot keep a copy of $2, so it is not repaired; check the free space" >&2
+        return 1
+      fi
+      echo "${0##*/}: kept the damaged file as $copy"
+    }
+
+    # written_length FILE: prints the length of a file without the zeros at its end. It reads blocks of 64 KiB from the end.
+    written_length() {
+      block=$((($(wc -c <"$1") - 1) / 65536))
+      while :; do
+        # A block that cannot be read must not count as zeros.
+        written=$(dd if="$1" bs=65536 skip="$block" count=1 2>/dev/null | od -A n -v -t u1 | awk '
+          { for (i = 1; i <= NF; i++) if ($i != 0) last = count + i; count += NF }
+          END { print last + 0; exit !count }') || return 1
+        if [ "$written" -gt 0 ] || [ "$block" = 0 ]; then break; fi
+        block=$((block - 1))
+      done
+      echo $((block * 65536 + written))
+    }
+
+    # cut_zeros DATA FILE: after a power loss, the file can end in zeros where the last writes never reached the disk. A command ends
+    # in a line feed, so these zeros belong to no complete one. Redis itself drops an incomplete last command, and still refuses
+    # any other damage.
+    cut_zeros() {
+      [ "$(tail -c 1 "$2" | od -A n -t u1 | tr -d ' ')" = 0 ] || return 0
+      length=$(written_length "$2") && keep_copy "$1" "$2" || return 1
+      echo "${0##*/}: cutting $(($(wc -c <"$2") - length)) zeros off the end of $2"
+      truncate -s "$length" "$2"
+    }
+
+    # cut_at_damage DATA FILE: drops the first damaged command, and all that follow. Only a person asks for this (primary-lost.md).
+    cut_at_damage() {
+      checker=$(command -v valkey-check-aof) || checker=redis-check-aof
+      keep_copy "$1" "$2" && echo y | "$checker" --fix "$2"
+    }
+
+    # prepare_data DATA: call it only while no server uses the directory. If a step fails, Redis says what is wrong with its files.
+    prepare_data() {
+      remove_temporary_files "$1" || true
+      # The request is for this start only: later damage needs a new decision.
+      repair=cut_zeros
+      if [ -e "$1/cut-at-damage" ] && rm -f "$1/cut-at-damage"; then repair=cut_at_damage; fi
+
+      # Redis appends only to the last incremental file in its manifest.
+      manifest=$1/appendonlydir/appendonly.aof.manifest
+      [ -r "$manifest" ] || return 0
+      newest=$(awk '$1 == "file" && / type i/ { name = $2 } END { print name }' "$manifest")
+      [ -f "$1/appendonlydir/$newest" ] || return 0
+      "$repair" "$1" "$1/appendonlydir/$newest" || true
+    }
+    prepare_data /data
+
     self() { timeout 5 redis-cli -e -h localhost -p 6379 --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null; }
 
     # A pod gets a new address at every start. The others learn it when this node reaches one of them, but if all have restarted, no
@@ -120,7 +186,11 @@ data:
     sh /scripts/probe.sh renew &
     # The server does not need this password.
     unset REDISCLI_AUTH
-    exec redis-server /etc/redis/redis.conf --cluster-announce-ip "$POD_IP"
+    # Redis 8's image bundles JSON, search, time series and Bloom filters. Its entrypoint would load them, but this script replaces it.
+    for module in /usr/local/lib/redis/modules/*.so; do
+      if [ -s "$module" ] && [ -x "$module" ]; then set -- "$@" --loadmodule "$module"; fi
+    done
+    exec redis-server /etc/redis/redis.conf --cluster-announce-ip "$POD_IP" "$@"
   probe.sh: |
     #!/bin/sh
     # Liveness and readiness probes for this pod. They do not check the other nodes, because a restart does not fix an isolated node
@@ -149,9 +219,10 @@ data:
       # A node with a new volume is a primary without slots until the bootstrap Job has given it its role. Slots begin at field 9.
       # A new shard is ready once it has a replica, so that a deployment does not wait for the resharding.
       known cluster nodes | awk '
+        $3 ~ /myself/ { answered = 1 }
         $3 ~ /myself,master/ && NF < 9 { empty = $1 }
         { followed[$4] = 1 }
-        END { exit (empty != "" && !(empty in followed)) }' || return 1
+        END { exit (!answered || empty != "" && !(empty in followed)) }' || return 1
       # A replica that has just lost its primary stays ready, or a drain could evict it in the middle of the failover. Redis reports
       # -1 seconds if the link has never been up.
       printf '%s\n' "$1" | awk -F: -v limit=50 '
@@ -228,15 +299,15 @@ data:
       shift
       timeout 5 redis-cli -e -h "$host" -p 6379 --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null | tr -d '\r'
     }
-    is_primary() { on localhost info replication | grep -q '^role:master'; }
+    has_role() { on localhost info replication | grep -q "^role:$1"; }
 
-    is_primary || exit 0
+    has_role master || exit 0
     # slave0:ip=…,port=…,state=online,offset=…,lag=0
     on localhost info replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\),.*state=online,.*lag=[01]$/\1/p' >/tmp/handover
     while read -r replica; do
       on "$replica" cluster failover >/dev/null || continue
       for _ in 1 2 3 4 5 6 7 8; do
-        is_primary || exit 0
+        if has_role slave; then exit 0; fi
         sleep 1
       done
     done </tmp/handover
@@ -320,6 +391,7 @@ data:
     # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
+    trap 'exit 141' PIPE
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
@@ -336,11 +408,23 @@ data:
     # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+    # call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+    # power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+    call() {
+      call_seconds=$1
+      call_server=$2
+      shift 2
+      call_status=0
+      timeout "$call_seconds" redis-cli --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" || call_status=$?
+      [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+      return "$call_status"
+    }
+
     # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
     }
 
     # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -359,17 +443,32 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+    # has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+    # waits for this script, and removes it when it ends.
+    has_caller() {
+      [ -n "${HAGEN_LEASE:-}" ] || return 0
+      lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+      [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+    }
+
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+    # wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
     until_true() {
       what=$1
       shift
       since=$(date +%s)
-      until "$@" 2>"$work/why"; do
-        if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-          fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+      next_note=10
+      while has_caller; do
+        if "$@" 2>"$work/why"; then return 0; fi
+        waited=$(($(date +%s) - since))
+        [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+        if [ "$waited" -ge "$next_note" ]; then
+          say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+          next_note=$((waited + 20))
         fi
         sleep 1
       done
+      fail 'roll.sh has ended, so this script ends too'
     }
 
     # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
@@ -384,8 +483,11 @@ data:
           say "$name does not answer" >&2
           continue
         fi
+        # A replica has no slots. Under Valkey, its line repeats the open slots of its primary.
         awk -v asked="$name" '
-          { slots = "-"; for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i; print asked, $1, $3, $4, slots }
+          { slots = "-" }
+          $3 !~ /slave/ { for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i }
+          { print asked, $1, $3, $4, slots }
         ' "$work/view" >"$work/lines"
         cat "$work/lines" >>"$work/views"
         own="$first-$last"
@@ -707,7 +809,7 @@ data:
       while read -r name rest; do
         [ "$(info "$name" cluster cluster_state)" = ok ] || { echo "$name: cluster_state is not ok" >&2; return 1; }
         [ "$(info "$name" cluster cluster_slots_ok)" = 16384 ] || { echo "$name: not all slots are served" >&2; return 1; }
-        if [ "$(info "$name" replication role)" = slave ]; then
+        if [ "$(info "$name" replication role)" != master ]; then
           [ "$(info "$name" replication master_link_status)" = up ] || { echo "$name: no link to its primary" >&2; return 1; }
         fi
       done <"$work/declared"
@@ -802,6 +904,7 @@ data:
     # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
+    trap 'exit 141' PIPE
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
@@ -818,11 +921,23 @@ data:
     # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+    # call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+    # power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+    call() {
+      call_seconds=$1
+      call_server=$2
+      shift 2
+      call_status=0
+      timeout "$call_seconds" redis-cli --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" || call_status=$?
+      [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+      return "$call_status"
+    }
+
     # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
     }
 
     # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -841,17 +956,32 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+    # has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+    # waits for this script, and removes it when it ends.
+    has_caller() {
+      [ -n "${HAGEN_LEASE:-}" ] || return 0
+      lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+      [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+    }
+
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+    # wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
     until_true() {
       what=$1
       shift
       since=$(date +%s)
-      until "$@" 2>"$work/why"; do
-        if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-          fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+      next_note=10
+      while has_caller; do
+        if "$@" 2>"$work/why"; then return 0; fi
+        waited=$(($(date +%s) - since))
+        [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+        if [ "$waited" -ge "$next_note" ]; then
+          say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+          next_note=$((waited + 20))
         fi
         sleep 1
       done
+      fail 'roll.sh has ended, so this script ends too'
     }
 
     # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
@@ -866,8 +996,11 @@ data:
           say "$name does not answer" >&2
           continue
         fi
+        # A replica has no slots. Under Valkey, its line repeats the open slots of its primary.
         awk -v asked="$name" '
-          { slots = "-"; for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i; print asked, $1, $3, $4, slots }
+          { slots = "-" }
+          $3 !~ /slave/ { for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i }
+          { print asked, $1, $3, $4, slots }
         ' "$work/view" >"$work/lines"
         cat "$work/lines" >>"$work/views"
         own="$first-$last"
@@ -1005,7 +1138,10 @@ data:
       fi
       if [ "$role" = master ]; then
         slots=$(on "$name" cluster nodes | awk '$3 ~ /myself/ { print (NF > 8 ? $9 : "-") }')
-        if [ "$slots" = - ]; then
+        if [ -z "$slots" ]; then
+          say "shard $shard: $name does not answer; left as it is"
+          left=$((left + 1))
+        elif [ "$slots" = - ]; then
           say "shard $shard: $name is a primary without slots: run bootstrap.sh first, or reshard.sh if the shard is new"
           left=$((left + 1))
         else
@@ -1017,7 +1153,7 @@ data:
       ours=no
       awk -v shard="$shard" '$5 == shard { print $1 }' "$work/layout" >"$work/mates"
       while read -r mate; do
-        if [ "$(on "$mate" cluster myid 2>/dev/null || true)" = "$primary" ]; then ours=yes; fi
+        if mate_id=$(on "$mate" cluster myid 2>/dev/null) && [ "$mate_id" = "$primary" ]; then ours=yes; fi
       done <"$work/mates"
       if [ "$ours" = no ]; then
         say "shard $shard: $name follows a node of another shard or one that does not answer; left as it is"
@@ -1170,6 +1306,7 @@ data:
     # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
+    trap 'exit 141' PIPE
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
@@ -1186,11 +1323,23 @@ data:
     # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+    # call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+    # power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+    call() {
+      call_seconds=$1
+      call_server=$2
+      shift 2
+      call_status=0
+      timeout "$call_seconds" redis-cli --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" || call_status=$?
+      [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+      return "$call_status"
+    }
+
     # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
     }
 
     # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -1209,17 +1358,32 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+    # has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+    # waits for this script, and removes it when it ends.
+    has_caller() {
+      [ -n "${HAGEN_LEASE:-}" ] || return 0
+      lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+      [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+    }
+
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+    # wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
     until_true() {
       what=$1
       shift
       since=$(date +%s)
-      until "$@" 2>"$work/why"; do
-        if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-          fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+      next_note=10
+      while has_caller; do
+        if "$@" 2>"$work/why"; then return 0; fi
+        waited=$(($(date +%s) - since))
+        [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+        if [ "$waited" -ge "$next_note" ]; then
+          say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+          next_note=$((waited + 20))
         fi
         sleep 1
       done
+      fail 'roll.sh has ended, so this script ends too'
     }
 
     # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
@@ -1234,8 +1398,11 @@ data:
           say "$name does not answer" >&2
           continue
         fi
+        # A replica has no slots. Under Valkey, its line repeats the open slots of its primary.
         awk -v asked="$name" '
-          { slots = "-"; for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i; print asked, $1, $3, $4, slots }
+          { slots = "-" }
+          $3 !~ /slave/ { for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i }
+          { print asked, $1, $3, $4, slots }
         ' "$work/view" >"$work/lines"
         cat "$work/lines" >>"$work/views"
         own="$first-$last"
@@ -1339,11 +1506,45 @@ data:
     }
 
 
+    # spare_memory: prints the bytes that the host has available, or that the limit of the container or of the process leaves.
+    # Unknown prints nothing.
+    spare_memory() {
+      {
+        awk '$1 == "MemAvailable:" { printf "%.0f\n", $2 * 1024 }' /proc/meminfo || true
+        awk '/^Max data size/ && $4 != "unlimited" { print $4 }' /proc/self/limits || true
+        awk 'FNR == NR { limit = $1; next } $1 == "anon" && limit != "max" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.stat || true
+        awk 'FNR == NR { limit = $1; next } $1 == "total_rss" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat || true
+      } 2>/dev/null | sort -n | head -n 1
+    }
+
+    # saved_memory: prints the bytes that the server used when it wrote the snapshot that was checked last. Unknown prints nothing.
+    saved_memory() { sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | sort -n | tail -n 1; }
+
+    # check_within KIB PROGRAM FILE: the program loads each key whole. Without a limit of its own, the kernel would kill the
+    # container, or a server beside it. A program that aborts writes no core file.
+    # shellcheck disable=SC3045  # dash, bash and BusyBox have these options
+    check_within() (
+      ulimit -c 0
+      [ -z "$1" ] || ulimit -d "$1"
+      "$2" "$3" || exit 1
+    )
+
+    # lacked_memory KIB: whether that limit may have stopped the check. Redis 7 reports that like a damaged value.
+    lacked_memory() {
+      [ -n "$1" ] && ! grep -q -e 'RDB CRC error' -e 'Invalid object type' "$work/checked" || return 1
+      # The allocator takes up to a third more than the data, and the program needs some memory to start.
+      saved=$(saved_memory)
+      [ $((${saved:-0} / 768 + 32768)) -gt "$1" ]
+    }
+
     # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
     # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
-    # either.
+    # either. A check that cannot run to its end says so, and stops no backup and no restore.
     snapshot() {
       why=
+      : >"$work/checked"
       # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
       case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
       REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
@@ -1351,13 +1552,18 @@ data:
       esac
       [ "$(tail -c 9 "$1" | od -A n -t x1 -N 1 | tr -d ' ')" = ff ] || why=${why:-'its end is missing'}
       [ -z "$why" ] || return 1
-      for check in valkey-check-rdb redis-check-rdb; do
-        command -v "$check" >/dev/null || continue
-        if "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
-        why="$check: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
-        if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
-        return 1
-      done
+
+      if ! check=$(command -v valkey-check-rdb || command -v redis-check-rdb); then
+        echo "note: the keys in ${1##*/} were not checked, because redis-check-rdb is not installed" >&2
+        return 0
+      fi
+      # Three quarters of the spare memory, in KiB.
+      room=$(spare_memory | awk '{ printf "%.0f", ($1 > 0 ? $1 : 0) * 0.75 / 1024 + 1 }')
+      if check_within "$room" "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
+      why="${check##*/}: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
+      if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
+      lacked_memory "$room" || return 1
+      echo "note: not all keys in ${1##*/} were checked, because the check has only $((room / 1024)) MiB here" >&2
     }
 
     # manifest_value KEY: reads lines of a manifest, which has one for each shard, and prints one value of each.
@@ -1385,27 +1591,24 @@ data:
       helper_pid=
     }
 
+    # become_helper OPTION…: replaces a background shell with a temporary server. A snapshot may have keys of the modules.
+    become_helper() {
+    # Redis 8's image bundles JSON, search, time series and Bloom filters. Its entrypoint would load them, but this script replaces it.
+    for module in /usr/local/lib/redis/modules/*.so; do
+      if [ -s "$module" ] && [ -x "$module" ]; then set -- "$@" --loadmodule "$module"; fi
+    done
+    exec redis-server --port 0 --unixsocket "$work/helper.sock" --dbfilename part.rdb --save '' --busy-reply-threshold 0 "$@"
+    }
+
     # start_helper FILE DIRECTORY: loads a snapshot. SAVE replaces the link, so the original stays as it is.
     start_helper() {
       ln -sf "$(realpath "$1")" "$2/part.rdb"
-      redis-server --port 0 --unixsocket "$work/helper.sock" --dir "$2" --dbfilename part.rdb --save '' \
-        --busy-reply-threshold 0 </dev/null >"$work/helper.log" 2>&1 &
+      become_helper --dir "$2" </dev/null >"$work/helper.log" 2>&1 &
       helper_pid=$!
       until helper dbsize </dev/null >/dev/null 2>&1; do
         kill -0 "$helper_pid" 2>/dev/null || refuse "a temporary redis-server could not load $1: $(tail -n 3 "$work/helper.log")"
         sleep 0.2
       done
-    }
-
-    # spare_memory: prints the bytes that the host has available, or that the container's limit leaves. Unknown prints nothing.
-    spare_memory() {
-      {
-        awk '$1 == "MemAvailable:" { printf "%.0f\n", $2 * 1024 }' /proc/meminfo || true
-        awk 'FNR == NR { limit = $1; next } $1 == "anon" && limit != "max" { printf "%.0f\n", limit - $2 }' \
-          /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.stat || true
-        awk 'FNR == NR { limit = $1; next } $1 == "total_rss" { printf "%.0f\n", limit - $2 }' \
-          /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat || true
-      } 2>/dev/null | sort -n | head -n 1
     }
 
     # keep_slots: reads slot numbers, and deletes all other keys from the temporary server.
@@ -1455,9 +1658,8 @@ data:
       while read -r entry; do
         say "$entry" | manifest_value slots | each_slot | sort | comm -12 - "$work/wanted" >"$work/shared"
         [ -s "$work/shared" ] || continue
-        : >"$work/checked"
         verify_entry "$1" "$entry"
-        needed=$(sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | head -n 1)
+        needed=$(saved_memory)
         spare=$(spare_memory)
         if [ -n "$needed" ] && [ -n "$spare" ] && [ "$needed" -gt "$spare" ]; then
           refuse "loading $file takes $((needed / 1048576)) MiB, and $((spare / 1048576)) MiB are free here." \
@@ -1475,7 +1677,9 @@ data:
     append_part() {
       start_helper "$1" "$2"
       kept=$(keep_slots <"$work/shared") || refuse "cannot filter $1"
-      extracted_memory=$((extracted_memory + $(helper_memory)))
+      used=$(helper_memory)
+      [ -n "$used" ] || refuse "the temporary redis-server has stopped: $(tail -n 3 "$work/helper.log")"
+      extracted_memory=$((extracted_memory + used))
       first_byte=1
       if [ -s "$2/extracted.rdb" ]; then
         first_byte=10
@@ -1556,8 +1760,9 @@ data:
     }
     copied() {
       [ "$(info "$node" cluster cluster_state)" = ok ] || { echo "cluster_state of $node is not ok yet" >&2; return 1; }
+      restored=$(on "$node" dbsize) || return 1
       while read -r replica; do
-        if [ "$(info "$replica" replication master_link_status)" != up ] || [ "$(on "$replica" dbsize)" != "$(on "$node" dbsize)" ]; then
+        if [ "$(info "$replica" replication master_link_status)" != up ] || [ "$(on "$replica" dbsize)" != "$restored" ]; then
           echo "$replica has not copied it yet" >&2
           return 1
         fi
@@ -1580,9 +1785,10 @@ data:
     if has_open_slots; then refuse 'slots are moving; finish that with reshard.sh (on Kubernetes, roll.sh)'; fi
     keys=$(on "$node" dbsize)
     [ "$keys" = 0 ] || [ "$mode" = --over ] || refuse "$node holds $keys keys; use --over to replace them"
-    data=$(on "$node" config get dir | sed -n 2p)
+    begun || refuse "$node does not say where its data is stored"
     [ -w "$data/." ] || refuse "$data cannot be written here: run this where the data of $node is stored"
-    [ "$(sed -n 's/^\([0-9a-f]*\) [^ ]* [^ ]*myself.*/\1/p' "$data/nodes.conf" 2>/dev/null)" = "$(on "$node" cluster myid)" ] ||
+    own_id=$(on "$node" cluster myid) || refuse "$node does not answer"
+    [ "$(sed -n 's/^\([0-9a-f]*\) [^ ]* [^ ]*myself.*/\1/p' "$data/nodes.conf" 2>/dev/null)" = "$own_id" ] ||
       refuse "$data is not the directory of $node: run this where its data is stored"
     while read -r replica; do
       on "$replica" ping >/dev/null 2>&1 || refuse "$replica does not answer: it could take over, empty, when it comes back"
@@ -1599,6 +1805,7 @@ data:
       file=$scratch/extracted.rdb
     fi
     memory=$(info "$node" memory maxmemory)
+    [ -n "$memory" ] || refuse "$node does not answer"
     if [ "$memory" != 0 ] && [ "${extracted_memory:-0}" -gt "$memory" ]; then
       refuse "these keys need about $((extracted_memory / 1048576 + 1)) MiB, and $node has $((memory / 1048576)) MiB. Raise \`memory\` or \`shards\` first."
     fi
@@ -1613,6 +1820,8 @@ data:
     # --- 4. Install the files before the node stops
     stamp=$(date -u +%Y%m%dT%H%M%SZ)
     run_id=$(info "$node" server run_id)
+    # Without it, a stopped node could not be told from one that still runs.
+    [ -n "$run_id" ] || refuse "$node does not answer; nothing was changed"
     printf '%s\n' "$run_id" >"$data/restore.run"
     # Use the snapshot as the base of the append-only file, because Redis then ignores dump.rdb.
     rm -rf "$data/appendonlydir.new"
@@ -1708,6 +1917,7 @@ data:
     # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
+    trap 'exit 141' PIPE
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
@@ -1724,11 +1934,23 @@ data:
     # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+    # call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+    # power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+    call() {
+      call_seconds=$1
+      call_server=$2
+      shift 2
+      call_status=0
+      timeout "$call_seconds" redis-cli --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" || call_status=$?
+      [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+      return "$call_status"
+    }
+
     # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
-      timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
+      call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
     }
 
     # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -1747,17 +1969,32 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+    # has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+    # waits for this script, and removes it when it ends.
+    has_caller() {
+      [ -n "${HAGEN_LEASE:-}" ] || return 0
+      lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+      [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+    }
+
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+    # wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
     until_true() {
       what=$1
       shift
       since=$(date +%s)
-      until "$@" 2>"$work/why"; do
-        if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-          fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+      next_note=10
+      while has_caller; do
+        if "$@" 2>"$work/why"; then return 0; fi
+        waited=$(($(date +%s) - since))
+        [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+        if [ "$waited" -ge "$next_note" ]; then
+          say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+          next_note=$((waited + 20))
         fi
         sleep 1
       done
+      fail 'roll.sh has ended, so this script ends too'
     }
 
     # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
@@ -1772,8 +2009,11 @@ data:
           say "$name does not answer" >&2
           continue
         fi
+        # A replica has no slots. Under Valkey, its line repeats the open slots of its primary.
         awk -v asked="$name" '
-          { slots = "-"; for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i; print asked, $1, $3, $4, slots }
+          { slots = "-" }
+          $3 !~ /slave/ { for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i }
+          { print asked, $1, $3, $4, slots }
         ' "$work/view" >"$work/lines"
         cat "$work/lines" >>"$work/views"
         own="$first-$last"
@@ -1877,11 +2117,45 @@ data:
     }
 
 
+    # spare_memory: prints the bytes that the host has available, or that the limit of the container or of the process leaves.
+    # Unknown prints nothing.
+    spare_memory() {
+      {
+        awk '$1 == "MemAvailable:" { printf "%.0f\n", $2 * 1024 }' /proc/meminfo || true
+        awk '/^Max data size/ && $4 != "unlimited" { print $4 }' /proc/self/limits || true
+        awk 'FNR == NR { limit = $1; next } $1 == "anon" && limit != "max" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.stat || true
+        awk 'FNR == NR { limit = $1; next } $1 == "total_rss" { printf "%.0f\n", limit - $2 }' \
+          /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat || true
+      } 2>/dev/null | sort -n | head -n 1
+    }
+
+    # saved_memory: prints the bytes that the server used when it wrote the snapshot that was checked last. Unknown prints nothing.
+    saved_memory() { sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | sort -n | tail -n 1; }
+
+    # check_within KIB PROGRAM FILE: the program loads each key whole. Without a limit of its own, the kernel would kill the
+    # container, or a server beside it. A program that aborts writes no core file.
+    # shellcheck disable=SC3045  # dash, bash and BusyBox have these options
+    check_within() (
+      ulimit -c 0
+      [ -z "$1" ] || ulimit -d "$1"
+      "$2" "$3" || exit 1
+    )
+
+    # lacked_memory KIB: whether that limit may have stopped the check. Redis 7 reports that like a damaged value.
+    lacked_memory() {
+      [ -n "$1" ] && ! grep -q -e 'RDB CRC error' -e 'Invalid object type' "$work/checked" || return 1
+      # The allocator takes up to a third more than the data, and the program needs some memory to start.
+      saved=$(saved_memory)
+      [ $((${saved:-0} / 768 + 32768)) -gt "$1" ]
+    }
+
     # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
     # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
-    # either.
+    # either. A check that cannot run to its end says so, and stops no backup and no restore.
     snapshot() {
       why=
+      : >"$work/checked"
       # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
       case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
       REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
@@ -1889,13 +2163,18 @@ data:
       esac
       [ "$(tail -c 9 "$1" | od -A n -t x1 -N 1 | tr -d ' ')" = ff ] || why=${why:-'its end is missing'}
       [ -z "$why" ] || return 1
-      for check in valkey-check-rdb redis-check-rdb; do
-        command -v "$check" >/dev/null || continue
-        if "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
-        why="$check: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
-        if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
-        return 1
-      done
+
+      if ! check=$(command -v valkey-check-rdb || command -v redis-check-rdb); then
+        echo "note: the keys in ${1##*/} were not checked, because redis-check-rdb is not installed" >&2
+        return 0
+      fi
+      # Three quarters of the spare memory, in KiB.
+      room=$(spare_memory | awk '{ printf "%.0f", ($1 > 0 ? $1 : 0) * 0.75 / 1024 + 1 }')
+      if check_within "$room" "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
+      why="${check##*/}: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
+      if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
+      lacked_memory "$room" || return 1
+      echo "note: not all keys in ${1##*/} were checked, because the check has only $((room / 1024)) MiB here" >&2
     }
 
     taken=$(date -u +%Y%m%dT%H%M%SZ)
@@ -1974,8 +2253,27 @@ data:
     would 'delete the expired sets, except in a destination that is immutable'
 
     # --- 2. Snapshot all shards at once
+    # while_growing SECONDS FILE COMMAND…: ends the program once FILE has not grown for that time, or when this script has ended.
+    # A frozen server closes no connection, so a client would wait for ever, and a fixed limit would cut off a long transfer.
+    while_growing() {
+      growing_status=0
+      sh -c '
+        script=$1 patience=$2 file=$3 size= still=0
+        shift 3
+        while sleep 1 && kill -0 $$; do
+          before=$size
+          size=$(wc -c <"$file")
+          if [ "$size" = "$before" ]; then still=$((still + 1)); else still=0; fi
+          if [ "$still" -ge "$patience" ] || ! kill -0 "$script"; then kill -KILL $$; fi
+        done >/dev/null 2>&1 &
+        exec "$@"
+      ' sh "$$" "$@" || growing_status=$?
+      [ "$growing_status" != 137 ] || echo "$3 made no progress for ${1}s, or was killed" >&2
+      return "$growing_status"
+    }
+
     dump() {
-      timeout 3600 redis-cli -e -h "$(field "$2" 2)" -p "$(field "$2" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key --rdb "$set_dir/shard-$1.rdb" </dev/null >"$work/dump-$1" 2>&1 ||
+      while_growing 900 "$set_dir/shard-$1.rdb" redis-cli -e -h "$(field "$2" 2)" -p "$(field "$2" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key --rdb "$set_dir/shard-$1.rdb" </dev/null >"$work/dump-$1" 2>&1 ||
         { cat "$work/dump-$1" >&2; return 1; }
     }
     pids=
@@ -2012,6 +2310,20 @@ data:
     # Opt-in regions refuse the tokens of the global STS, which also fails with us-east-1.
     export AWS_STS_REGIONAL_ENDPOINTS=regional
 
+    # The AWS CLI and the rclone of Debian 12 cannot ask the agent of EKS Pod Identity, but they can run a program that does. They
+    # run it again when its answer expires. Keys and a web identity still come first.
+    if [ -n "${AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE:-}" ] && [ -z "${AWS_CONFIG_FILE:-}" ] && command -v curl >/dev/null; then
+      cat >"$work/pod-identity.sh" <<'END'
+    set -eu
+    answer=$(printf 'Authorization: %s\n' "$(cat "$AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")" |
+      curl --silent --show-error --fail --globoff --noproxy '*' --max-time 10 --retry 2 --header @- "$AWS_CONTAINER_CREDENTIALS_FULL_URI")
+    printf '%s\n' "$answer" | sed '1s/^[{]/& "Version": 1,/; s/"Token"/"SessionToken"/'
+    END
+      printf '[default]\ncredential_process = sh %s\n' "$work/pod-identity.sh" >"$work/aws-config"
+      export AWS_CONFIG_FILE="$work/aws-config"
+    fi
+
+
     # far: an S3 bucket
     upload_1() (
       set -eu
@@ -2021,6 +2333,7 @@ data:
       base=s3://store-backups-west/redis/store/east/sessions
       require_version 1.17 aws --version
       require_version 1.1.1 openssl version
+      # The AWS CLI gives up by itself on a request that stands still for a minute.
       object() { aws s3 cp --no-progress --region eu-west-1 "$1" "$base/$2"; }
       while read -r shard rest; do
         file="$set_dir/shard-$shard.rdb"
@@ -2031,12 +2344,15 @@ data:
       say "$to: $taken is complete"
       # Delete nothing: the store keeps objects immutable and expires them by its own rule.
     )
-    # Run it in the background, so that an error still aborts it (`f || …` would disable that).
-    upload_1 &
-    wait "$!" || {
+    # In `f || …` an error would not abort the function, and in the background it would outlive an interrupted script.
+    set +e
+    upload_1
+    uploaded=$?
+    set -e
+    if [ "$uploaded" != 0 ]; then
       echo 'far: FAILED' >&2
       failed=$((failed + 1))
-    }
+    fi
     [ "$failed" = 0 ] || fail "$failed of 1 destinations failed"
     say "done: $taken, 1 destinations"
 ---
@@ -2266,7 +2582,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '55c6786ad1'
+    hagen.dev/rendered-digest: '68c121638b'
 data:
   redis.conf: |
     # redis-sessions-0, primary of shard 0 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -2392,7 +2708,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '55c6786ad1'
+    hagen.dev/rendered-digest: '68c121638b'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -2424,7 +2740,7 @@ spec:
         topology.kubernetes.io/zone: east-a
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '5219ac41ff'
+        hagen.dev/configuration: '25e73b9625'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -2619,7 +2935,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: c36df7b534
+    hagen.dev/rendered-digest: ae48e05de1
 data:
   redis.conf: |
     # redis-sessions-1, primary of shard 1 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -2745,7 +3061,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: c36df7b534
+    hagen.dev/rendered-digest: ae48e05de1
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -2777,7 +3093,7 @@ spec:
         topology.kubernetes.io/zone: east-b
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: c94d3f11a2
+        hagen.dev/configuration: fc5f639355
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -2972,7 +3288,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: c8e97cb275
+    hagen.dev/rendered-digest: b170c17390
 data:
   redis.conf: |
     # redis-sessions-2, primary of shard 2 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -3098,7 +3414,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: c8e97cb275
+    hagen.dev/rendered-digest: b170c17390
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3130,7 +3446,7 @@ spec:
         topology.kubernetes.io/zone: east-c
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '7d72e0279f'
+        hagen.dev/configuration: '21f9abbe00'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -3325,7 +3641,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '98882b3118'
+    hagen.dev/rendered-digest: '3fefe33251'
 data:
   redis.conf: |
     # redis-sessions-3, replica of shard 0 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -3451,7 +3767,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '98882b3118'
+    hagen.dev/rendered-digest: '3fefe33251'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3483,7 +3799,7 @@ spec:
         topology.kubernetes.io/zone: east-b
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '5390bbe54c'
+        hagen.dev/configuration: '7dfbe78580'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -3678,7 +3994,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '685f1760f8'
+    hagen.dev/rendered-digest: e8f1450a02
 data:
   redis.conf: |
     # redis-sessions-4, replica of shard 1 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -3804,7 +4120,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '685f1760f8'
+    hagen.dev/rendered-digest: e8f1450a02
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3836,7 +4152,7 @@ spec:
         topology.kubernetes.io/zone: east-c
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '784c326e79'
+        hagen.dev/configuration: '8b507fa08f'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -4031,7 +4347,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '9e54e917b4'
+    hagen.dev/rendered-digest: '14230f4d51'
 data:
   redis.conf: |
     # redis-sessions-5, replica of shard 2 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -4157,7 +4473,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '9e54e917b4'
+    hagen.dev/rendered-digest: '14230f4d51'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -4189,7 +4505,7 @@ spec:
         topology.kubernetes.io/zone: east-a
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '7feb691b56'
+        hagen.dev/configuration: '6b54176bac'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -4371,7 +4687,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-sessions-bootstrap-c183b8fb7a
+  name: redis-sessions-bootstrap-b27675c40e
   namespace: store
   labels:
     app.kubernetes.io/component: job
@@ -4647,7 +4963,7 @@ spec:
                   cpu: '50m'
                   memory: '256Mi'
                 limits:
-                  memory: '256Mi'
+                  memory: '8448Mi'
               securityContext:
                 allowPrivilegeEscalation: false
                 capabilities:

@@ -95,6 +95,23 @@ moment() {
 export RCLONE_CONFIG=/dev/null RCLONE_IGNORE_CHECKSUM=true RCLONE_S3_USE_MULTIPART_ETAG=false RCLONE_S3_NO_CHECK_BUCKET=true
 # Opt-in regions refuse the tokens of the global STS, which also fails with us-east-1.
 export AWS_STS_REGIONAL_ENDPOINTS=regional
+# These limits count only time without progress. With rclone's defaults, a store that hangs would hold up the others for hours.
+export RCLONE_CONTIMEOUT="${RCLONE_CONTIMEOUT:-20s}" RCLONE_TIMEOUT="${RCLONE_TIMEOUT:-1m}"
+export RCLONE_LOW_LEVEL_RETRIES="${RCLONE_LOW_LEVEL_RETRIES:-3}" RCLONE_RETRIES="${RCLONE_RETRIES:-2}"
+
+# The AWS CLI and the rclone of Debian 12 cannot ask the agent of EKS Pod Identity, but they can run a program that does. They
+# run it again when its answer expires. Keys and a web identity still come first.
+if [ -n "${AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE:-}" ] && [ -z "${AWS_CONFIG_FILE:-}" ] && command -v curl >/dev/null; then
+  cat >"$work/pod-identity.sh" <<'END'
+set -eu
+answer=$(printf 'Authorization: %s\n' "$(cat "$AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")" |
+  curl --silent --show-error --fail --globoff --noproxy '*' --max-time 10 --retry 2 --header @- "$AWS_CONTAINER_CREDENTIALS_FULL_URI")
+printf '%s\n' "$answer" | sed '1s/^[{]/& "Version": 1,/; s/"Token"/"SessionToken"/'
+END
+  printf '[default]\ncredential_process = sh %s\n' "$work/pod-identity.sh" >"$work/aws-config"
+  export AWS_CONFIG_FILE="$work/aws-config"
+fi
+
 # remote NAME SETTING=VALUE...: a store that speaks S3. A RCLONE_CONFIG_NAME_SETTING that you have set yourself wins.
 remote() {
     local setting variable
@@ -124,8 +141,9 @@ push() {
 stamps() { rclone lsf --dirs-only --dir-slash=false "$1" | sed -n '/^[0-9]\{8\}T[0-9]\{6\}Z$/p' | sort; }
 # expire DIRECTORY: deletes what is older than the retention. It runs only after a new copy is complete.
 expire() {
-    local name
-    for name in $(stamps "$1"); do
+    local names name
+    names=$(stamps "$1") || say "warning: could not list $1, so old copies may stay"
+    for name in $names; do
         [[ $name < $expired ]] || continue
         rclone delete "$1/$name" || say "warning: could not delete $1/$name"
     done
@@ -202,9 +220,43 @@ export PGSSLMODE=${PGSSLMODE:-require} PGCONNECT_TIMEOUT=20
 # The provider creates the first schemas, and only their rows are yours. The others hold nothing that a restore could load.
 shared='auth|storage|supabase_functions'
 omitted='_analytics|_realtime|_supavisor|cron|extensions|graphql|graphql_public|net|pgbouncer|pgsodium|pgsodium_masks|realtime|vault'
-sql() { psql --no-psqlrc --quiet --no-align --tuples-only --set=ON_ERROR_STOP=1 --dbname="$1" "${@:2}"; }
+
+# while_growing SECONDS FILE COMMAND…: ends the program once FILE has not grown for that time, or when this script has ended.
+# A frozen server closes no connection, so a client would wait for ever, and a fixed limit would cut off a long transfer.
+while_growing() {
+  growing_status=0
+  sh -c '
+    script=$1 patience=$2 file=$3 size= still=0
+    shift 3
+    while sleep 1 && kill -0 $$; do
+      before=$size
+      size=$(wc -c <"$file")
+      if [ "$size" = "$before" ]; then still=$((still + 1)); else still=0; fi
+      if [ "$still" -ge "$patience" ] || ! kill -0 "$script"; then kill -KILL $$; fi
+    done >/dev/null 2>&1 &
+    exec "$@"
+  ' sh "$$" "$@" || growing_status=$?
+  [ "$growing_status" != 137 ] || echo "$3 made no progress for ${1}s, or was killed" >&2
+  return "$growing_status"
+}
+
+# kept_alive URL: adds the settings with which a client notices within two minutes that its server is gone.
+kept_alive() {
+    local settings='keepalives_idle=60&keepalives_interval=10&keepalives_count=6'
+    case $1 in
+        *keepalives*) printf %s "$1" ;;
+        *://*\?*) printf %s "$1&$settings" ;;
+        *://*) printf %s "$1?$settings" ;;
+        *) printf %s "$1" ;;
+    esac
+}
+psql=(psql --no-psqlrc --quiet --no-align --tuples-only --set=ON_ERROR_STOP=1)
+# sql URL ARGUMENT…: for work that may be silent for long, such as the build of an index.
+sql() { "${psql[@]}" --dbname="$(kept_alive "$1")" "${@:2}"; }
+# ask URL ARGUMENT…: for a query of the catalog.
+ask() { while_growing 300 /dev/null "${psql[@]}" --dbname="$1" "${@:2}"; }
 own_tables() {
-    sql "$1" --set=others="^(pg_.*|information_schema|$shared|$omitted)$" <<'SQL'
+    ask "$1" --set=others="^(pg_.*|information_schema|$shared|$omitted)$" <<'SQL'
 SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p') AND n.nspname !~ :'others'
   AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
@@ -220,10 +272,12 @@ dump() {
     [ "$tables" -gt 0 ] || fail "the database has no table; the previous dumps stay"
     would "dump $tables tables to each of these places: ${destinations[*]}" "delete the dumps there from before $expired"
     mkdir "$work/new"
-    pg_dump --dbname="$url" --format=custom --no-subscriptions --lock-wait-timeout=10min ${omitted:+"--exclude-schema=$omitted"} \
+    # Before its first byte, pg_dump reads the catalog and may wait for locks.
+    while_growing 1800 "$work/new/database.dump" \
+        pg_dump --dbname="$(kept_alive "$url")" --format=custom --no-subscriptions --lock-wait-timeout=10min ${omitted:+"--exclude-schema=$omitted"} \
         --file="$work/new/database.dump" || fail "pg_dump failed; the previous dumps stay"
     # Grants and policies name roles, which no dump contains.
-    sql "$url" > "$work/new/roles.sql" <<'SQL'
+    ask "$url" > "$work/new/roles.sql" <<'SQL'
 SELECT format('SELECT %L WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = %L) \gexec', format('CREATE ROLE %I NOLOGIN', rolname), rolname)
 FROM pg_roles WHERE rolname !~ '^pg_' AND (rolname = current_user OR oid IN
   (SELECT refobjid FROM pg_shdepend WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database())))
@@ -233,7 +287,7 @@ SQL
 
 # present URL: what the target has already, in the words of the dump's table of contents.
 present() {
-    sql "$1" <<'SQL'
+    ask "$1" <<'SQL'
 SELECT 'SCHEMA - ' || nspname FROM pg_namespace
 UNION ALL SELECT 'EXTENSION - ' || name FROM pg_available_extensions
 UNION ALL SELECT 'PUBLICATION - ' || pubname FROM pg_publication

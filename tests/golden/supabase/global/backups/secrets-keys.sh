@@ -94,6 +94,23 @@ moment() {
 export RCLONE_CONFIG=/dev/null RCLONE_IGNORE_CHECKSUM=true RCLONE_S3_USE_MULTIPART_ETAG=false RCLONE_S3_NO_CHECK_BUCKET=true
 # Opt-in regions refuse the tokens of the global STS, which also fails with us-east-1.
 export AWS_STS_REGIONAL_ENDPOINTS=regional
+# These limits count only time without progress. With rclone's defaults, a store that hangs would hold up the others for hours.
+export RCLONE_CONTIMEOUT="${RCLONE_CONTIMEOUT:-20s}" RCLONE_TIMEOUT="${RCLONE_TIMEOUT:-1m}"
+export RCLONE_LOW_LEVEL_RETRIES="${RCLONE_LOW_LEVEL_RETRIES:-3}" RCLONE_RETRIES="${RCLONE_RETRIES:-2}"
+
+# The AWS CLI and the rclone of Debian 12 cannot ask the agent of EKS Pod Identity, but they can run a program that does. They
+# run it again when its answer expires. Keys and a web identity still come first.
+if [ -n "${AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE:-}" ] && [ -z "${AWS_CONFIG_FILE:-}" ] && command -v curl >/dev/null; then
+  cat >"$work/pod-identity.sh" <<'END'
+set -eu
+answer=$(printf 'Authorization: %s\n' "$(cat "$AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")" |
+  curl --silent --show-error --fail --globoff --noproxy '*' --max-time 10 --retry 2 --header @- "$AWS_CONTAINER_CREDENTIALS_FULL_URI")
+printf '%s\n' "$answer" | sed '1s/^[{]/& "Version": 1,/; s/"Token"/"SessionToken"/'
+END
+  printf '[default]\ncredential_process = sh %s\n' "$work/pod-identity.sh" >"$work/aws-config"
+  export AWS_CONFIG_FILE="$work/aws-config"
+fi
+
 # remote NAME SETTING=VALUE...: a store that speaks S3. A RCLONE_CONFIG_NAME_SETTING that you have set yourself wins.
 remote() {
     local setting variable
@@ -123,8 +140,9 @@ push() {
 stamps() { rclone lsf --dirs-only --dir-slash=false "$1" | sed -n '/^[0-9]\{8\}T[0-9]\{6\}Z$/p' | sort; }
 # expire DIRECTORY: deletes what is older than the retention. It runs only after a new copy is complete.
 expire() {
-    local name
-    for name in $(stamps "$1"); do
+    local names name
+    names=$(stamps "$1") || say "warning: could not list $1, so old copies may stay"
+    for name in $names; do
         [[ $name < $expired ]] || continue
         rclone delete "$1/$name" || say "warning: could not delete $1/$name"
     done

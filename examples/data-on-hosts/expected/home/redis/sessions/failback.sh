@@ -64,6 +64,7 @@ trap 'rm -rf "$work"' EXIT
 # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
+trap 'exit 141' PIPE
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
@@ -80,11 +81,23 @@ export REDISCLI_AUTH
 # field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+# call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+# power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+call() {
+  call_seconds=$1
+  call_server=$2
+  shift 2
+  call_status=0
+  timeout "$call_seconds" redis-cli --user operator --tls --cacert /etc/hagen/redis-tls/ca.crt --cert /etc/hagen/redis-tls/tls.crt --key /etc/hagen/redis-tls/tls.key "$@" || call_status=$?
+  [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+  return "$call_status"
+}
+
 # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
-  timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /etc/hagen/redis-tls/ca.crt --cert /etc/hagen/redis-tls/tls.crt --key /etc/hagen/redis-tls/tls.key "$@" </dev/null
+  call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
 }
 
 # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -103,17 +116,32 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+# has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+# waits for this script, and removes it when it ends.
+has_caller() {
+  [ -n "${HAGEN_LEASE:-}" ] || return 0
+  lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+  [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+}
+
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+# wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
 until_true() {
   what=$1
   shift
   since=$(date +%s)
-  until "$@" 2>"$work/why"; do
-    if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-      fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+  next_note=10
+  while has_caller; do
+    if "$@" 2>"$work/why"; then return 0; fi
+    waited=$(($(date +%s) - since))
+    [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+    if [ "$waited" -ge "$next_note" ]; then
+      say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+      next_note=$((waited + 20))
     fi
     sleep 1
   done
+  fail 'roll.sh has ended, so this script ends too'
 }
 
 # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
@@ -128,8 +156,11 @@ look() {
       say "$name does not answer" >&2
       continue
     fi
+    # A replica has no slots. Under Valkey, its line repeats the open slots of its primary.
     awk -v asked="$name" '
-      { slots = "-"; for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i; print asked, $1, $3, $4, slots }
+      { slots = "-" }
+      $3 !~ /slave/ { for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i }
+      { print asked, $1, $3, $4, slots }
     ' "$work/view" >"$work/lines"
     cat "$work/lines" >>"$work/views"
     own="$first-$last"
@@ -267,7 +298,10 @@ while read -r name shard; do
   fi
   if [ "$role" = master ]; then
     slots=$(on "$name" cluster nodes | awk '$3 ~ /myself/ { print (NF > 8 ? $9 : "-") }')
-    if [ "$slots" = - ]; then
+    if [ -z "$slots" ]; then
+      say "shard $shard: $name does not answer; left as it is"
+      left=$((left + 1))
+    elif [ "$slots" = - ]; then
       say "shard $shard: $name is a primary without slots: run bootstrap.sh first, or reshard.sh if the shard is new"
       left=$((left + 1))
     else
@@ -279,7 +313,7 @@ while read -r name shard; do
   ours=no
   awk -v shard="$shard" '$5 == shard { print $1 }' "$work/layout" >"$work/mates"
   while read -r mate; do
-    if [ "$(on "$mate" cluster myid 2>/dev/null || true)" = "$primary" ]; then ours=yes; fi
+    if mate_id=$(on "$mate" cluster myid 2>/dev/null) && [ "$mate_id" = "$primary" ]; then ours=yes; fi
   done <"$work/mates"
   if [ "$ours" = no ]; then
     say "shard $shard: $name follows a node of another shard or one that does not answer; left as it is"

@@ -8,7 +8,8 @@
 #   --dry-run                    makes the checks, says what it would do, and changes nothing
 #
 # It never removes a node that has slots. After an interruption, run it again. Clients must follow MOVED and ASK, and repeat
-# a command after TRYAGAIN. HAGEN_WAIT is the longest wait for one step, in seconds (600).
+# a command after TRYAGAIN. If a node fails during a move, the script waits for its return, and continues.
+# HAGEN_WAIT is the longest wait for one step, in seconds (600).
 # Exit status 0: the cluster is as declared. 1: failed. 2: wrong usage. 3: refused. 4: a node must first restart with the
 # declared memory.
 set -eu
@@ -67,6 +68,7 @@ trap 'rm -rf "$work"' EXIT
 # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
+trap 'exit 141' PIPE
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
@@ -83,11 +85,23 @@ export REDISCLI_AUTH
 # field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+# call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+# power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+call() {
+  call_seconds=$1
+  call_server=$2
+  shift 2
+  call_status=0
+  timeout "$call_seconds" redis-cli --user operator --tls --cacert /etc/hagen/redis-tls/ca.crt --cert /etc/hagen/redis-tls/tls.crt --key /etc/hagen/redis-tls/tls.key "$@" || call_status=$?
+  [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+  return "$call_status"
+}
+
 # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
-  timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /etc/hagen/redis-tls/ca.crt --cert /etc/hagen/redis-tls/tls.crt --key /etc/hagen/redis-tls/tls.key "$@" </dev/null
+  call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
 }
 
 # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -106,17 +120,32 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+# has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+# waits for this script, and removes it when it ends.
+has_caller() {
+  [ -n "${HAGEN_LEASE:-}" ] || return 0
+  lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+  [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+}
+
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+# wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
 until_true() {
   what=$1
   shift
   since=$(date +%s)
-  until "$@" 2>"$work/why"; do
-    if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-      fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+  next_note=10
+  while has_caller; do
+    if "$@" 2>"$work/why"; then return 0; fi
+    waited=$(($(date +%s) - since))
+    [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+    if [ "$waited" -ge "$next_note" ]; then
+      say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+      next_note=$((waited + 20))
     fi
     sleep 1
   done
+  fail 'roll.sh has ended, so this script ends too'
 }
 
 # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
@@ -131,8 +160,11 @@ look() {
       say "$name does not answer" >&2
       continue
     fi
+    # A replica has no slots. Under Valkey, its line repeats the open slots of its primary.
     awk -v asked="$name" '
-      { slots = "-"; for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i; print asked, $1, $3, $4, slots }
+      { slots = "-" }
+      $3 !~ /slave/ { for (i = 9; i <= NF; i++) slots = (i == 9 ? "" : slots ",") $i }
+      { print asked, $1, $3, $4, slots }
     ' "$work/view" >"$work/lines"
     cat "$work/lines" >>"$work/views"
     own="$first-$last"
@@ -254,10 +286,10 @@ if [ -r "$installed" ] && ! declares_same_nodes "$installed"; then
   refuse "$installed declares other nodes. Either this script is outdated, or its output has not been installed yet."
 fi
 
-# quietly COMMAND…: shows the end of the command's output only if it fails.
+# quietly COMMAND…: shows the end of the command's output only if it fails. Its errors, and what it waits for, show at once.
 quietly() {
   status=0
-  "$@" >"$work/output" 2>&1 || status=$?
+  "$@" >"$work/output" || status=$?
   [ "$status" = 0 ] || tail -n 40 "$work/output" >&2
   return "$status"
 }
@@ -265,7 +297,8 @@ quietly() {
 # relax_min_replicas: a node that has not restarted yet would refuse writes once it has fewer replicas than it used to need.
 relax_min_replicas() {
   while read -r name _; do
-    if [ "$(on "$name" config get min-replicas-to-write | tail -n 1)" -gt 0 ]; then
+    setting=$(on "$name" config get min-replicas-to-write) || fail "cannot read the settings of $name"
+    if [ "$(say "$setting" | tail -n 1)" -gt 0 ]; then
       on "$name" config set min-replicas-to-write 0 >/dev/null
     fi
   done <"$work/declared"
@@ -276,25 +309,27 @@ declared_memory=4294967296
 batch=512
 # How long one MIGRATE may be idle, in milliseconds.
 migrate_timeout=60000
+# A move that shows no progress for this many seconds is stopped and resumed. A MIGRATE that is under way still completes.
+stall_limit=$((limit < 30 ? limit : 30))
 first_node=$(awk 'NR == 1 { print $1 }' "$work/declared")
 
-cli() { redis-cli --user operator --tls --cacert /etc/hagen/redis-tls/ca.crt --cert /etc/hagen/redis-tls/tls.crt --key /etc/hagen/redis-tls/tls.key "$@"; }
-# send NAME: runs the commands on standard input.
-send() { cli -h "$(field "$1" 2)" -p "$(field "$1" 3)"; }
-# manage COMMAND OPTION…: runs a command of the cluster manager.
-manage() {
-  subcommand=$1
-  shift
-  cli --cluster "$subcommand" "$(address "$first_node"):$(field "$first_node" 3)" "$@" </dev/null
-}
+# become_client ARGUMENT…: replaces a background shell with redis-cli, so that it can be ended by its id. It has no time limit.
+become_client() { exec redis-cli --user operator --tls --cacert /etc/hagen/redis-tls/ca.crt --cert /etc/hagen/redis-tls/tls.crt --key /etc/hagen/redis-tls/tls.key "$@"; }
+# send NAME: runs the commands on standard input. One of them may be a MIGRATE.
+send() { call $((migrate_timeout / 1000 + 10)) "$1" -h "$(field "$1" 2)" -p "$(field "$1" 3)"; }
+entry_point() { say "$(address "$first_node"):$(field "$first_node" 3)"; }
+slots_agree() { quietly call 30 'a node' --cluster check "$(entry_point)" </dev/null; }
 refresh() { until_true 'not every node answers' discover all; }
-await_agreement() { until_true 'the nodes disagree about the slots' quietly manage check; }
+await_agreement() { until_true 'the nodes disagree about the slots' slots_agree; }
 
 # take_lock: two runs would move the same slots. The lock is a named connection, which closes when this script and all its
 # children have ended, however they end.
 take_lock() {
   mkfifo "$work/lock"
-  send "$first_node" <"$work/lock" >"$work/locked" 2>&1 &
+  become_client -h "$(field "$first_node" 2)" -p "$(field "$first_node" 3)" <"$work/lock" >"$work/locked" 2>&1 &
+  lock_pid=$!
+  # While it waits for a reply, redis-cli does not notice the end of its input.
+  trap 'kill "$lock_pid" 2>/dev/null || true; rm -rf "$work"' EXIT
   exec 9>"$work/lock"
   echo 'client setname hagen-reshard' >&9
   until_true "$first_node does not answer" grep -q OK "$work/locked"
@@ -302,6 +337,14 @@ take_lock() {
   until_true 'another run of reshard.sh has not ended' is_only_run
 }
 is_only_run() { [ "$(on "$first_node" client list | grep -c ' name=hagen-reshard ')" = 1 ]; }
+
+# renew_lock: the lock is gone if its node has restarted.
+renew_lock() {
+  kill "$lock_pid" 2>/dev/null || true
+  exec 9>&-
+  rm -f "$work/lock" "$work/locked"
+  take_lock
+}
 
 check_removals() {
   options=
@@ -354,10 +397,23 @@ finish_move() {
   if ! state_of "$3" 5 | each_slot | grep -x "$1" >/dev/null; then
     on "$3" cluster setslot "$1" importing "$(state_of "$2" 2)" >/dev/null
     on "$2" cluster setslot "$1" migrating "$target_id" >/dev/null
-    while [ "$(on "$2" cluster countkeysinslot "$1")" != 0 ]; do migrate_keys "$@"; done
+    while has_keys "$2" "$1"; do migrate_keys "$@"; done
   fi
   on "$3" cluster setslot "$1" node "$target_id" >/dev/null
   on "$2" cluster setslot "$1" node "$target_id" >/dev/null
+}
+
+finish_open_slots() {
+  open_slots >"$work/open"
+  while read -r slot source target; do finish_move "$slot" "$source" "$target"; done <"$work/open"
+  [ ! -s "$work/open" ] || refresh
+}
+
+# has_keys NAME SLOT
+has_keys() {
+  has_caller || fail 'roll.sh has ended, so this script ends too'
+  slot_keys=$(on "$1" cluster countkeysinslot "$2") || fail "slot $2: cannot count the keys on $1; run this command again"
+  [ "$slot_keys" != 0 ]
 }
 
 # migrate_keys SLOT SOURCE TARGET: moves up to 100 keys. If both nodes have a key, clients have been using that of the source.
@@ -369,7 +425,7 @@ migrate_keys() {
     # With --no-raw, redis-cli quotes any key in the form that it also reads.
     on "$2" --no-raw cluster getkeysinslot "$1" 100 | sed -n 's/^ *[0-9]*)//p' | tr -d '\n'
     echo
-  } | send "$2")
+  } | send "$2") || reply='no answer'
   case $reply in OK | NOKEY) ;; *) fail "slot $1: $2 cannot move its keys to $3: $reply" ;; esac
 }
 
@@ -399,25 +455,34 @@ plan_moves() {
 }
 
 # key_memory NAME: prints the bytes that the keys of a node take, without the buffers of replication and clients.
+# It prints nothing if the node does not answer.
 key_memory() {
   on "$1" info memory | tr -d '\r' | awk -F: '
     $1 == "used_memory" { bytes += $2 }
     $1 ~ /^(used_memory_startup|mem_total_replication_buffers|mem_clients_normal|mem_aof_buffer)$/ { bytes -= $2 }
-    END { printf "%.0f\n", (bytes > 0 ? bytes : 0) }'
+    END { if (NR) printf "%.0f\n", (bytes > 0 ? bytes : 0) }'
 }
 
 # slot_memory NAME SKIP COUNT: estimates the bytes in COUNT slots of a node, after its first SKIP slots, from their number of
-# keys. redis-cli moves the lowest slots first.
+# keys. redis-cli moves the lowest slots first. It fails unless every query is answered, because 0 bytes would fit anywhere.
 slot_memory() {
   state_of "$1" 5 | each_slot | sed -n "$(($2 + 1)),$(($2 + $3))s/^/cluster countkeysinslot /p" | send "$1" |
-    awk -v bytes="$(key_memory "$1")" -v all="$(on "$1" dbsize)" '{ keys += $1 } END { printf "%.0f\n", (all > 0 ? bytes * keys / all : 0) }'
+    awk -v bytes="$(key_memory "$1")" -v all="$(on "$1" dbsize)" -v slots="$3" '
+      /^[0-9]+$/ { keys += $1; counted++ }
+      END {
+        if (bytes == "" || all == "" || counted != slots) exit 1
+        printf "%.0f\n", (all > 0 ? bytes * keys / all : 0)
+      }'
 }
 
 # check_memory MOVES: refuses if these moves would fill a node, which would then evict keys or refuse writes.
 check_memory() {
-  awk '{ print $0, taken[$1] + 0; taken[$1] += $3 }' "$1" | while read -r giver taker slots skip; do
-    say "$taker $(slot_memory "$giver" "$skip" "$slots")"
-  done | awk '{ bytes[$1] += $2 } END { for (name in bytes) printf "%s %.0f\n", name, bytes[name] }' >"$work/incoming"
+  awk '{ print $0, taken[$1] + 0; taken[$1] += $3 }' "$1" >"$work/parts"
+  while read -r giver taker slots skip; do
+    incoming=$(slot_memory "$giver" "$skip" "$slots") || fail "cannot count the keys of $giver; run this command again"
+    say "$taker $incoming"
+  done <"$work/parts" >"$work/estimates"
+  awk '{ bytes[$1] += $2 } END { for (name in bytes) printf "%s %.0f\n", name, bytes[name] }' "$work/estimates" >"$work/incoming"
 
   # When a shard leaves, a tenth stays free for the error of the estimate. A full cluster must still be able to grow.
   usable=$(awk '$6 == "-" && $5 != "-" { leaves = 1 } END { print (leaves ? 90 : 100) }' "$work/state")
@@ -437,19 +502,73 @@ check_memory() {
   done <"$work/incoming"
 }
 
+# end_when_stalled PID: ends a move whose output has stopped growing, or that nobody waits for. redis-cli prints a line for
+# each slot, and a dot for each key.
+end_when_stalled() {
+  printed=0
+  idle_ticks=0
+  while kill -0 "$1" 2>/dev/null; do
+    sleep 0.5
+    previous=$printed
+    printed=$(wc -c <"$work/progress") || break
+    if [ "$printed" = "$previous" ]; then idle_ticks=$((idle_ticks + 1)); else idle_ticks=0; fi
+    if [ "$idle_ticks" -ge $((2 * stall_limit)) ]; then
+      say "no key has moved for ${stall_limit}s" >&2
+      break
+    fi
+    if ! kill -0 $$ 2>/dev/null || ! has_caller; then break; fi
+  done
+  kill "$1" 2>/dev/null || true
+}
+
+# move_batch SOURCE TARGET COUNT: takes as long as it makes progress. The watcher is a process of its own, so that it also ends
+# the move if this script is killed.
+move_batch() {
+  : >"$work/progress"
+  become_client --cluster reshard "$(entry_point)" --cluster-from "$(state_of "$1" 2)" --cluster-to "$(state_of "$2" 2)" \
+    --cluster-slots "$3" --cluster-timeout "$migrate_timeout" --cluster-yes </dev/null >"$work/progress" 2>&1 &
+  mover=$!
+  end_when_stalled "$mover" &
+  watcher=$!
+  batch_status=0
+  wait "$mover" 2>/dev/null || batch_status=$?
+  wait "$watcher"
+  [ "$batch_status" = 0 ] || say "$(tail -n 3 "$work/progress" | cut -c 1-200)" >&2
+  return "$batch_status"
+}
+
+# has_recovered: a primary that returns believes for a moment that it still has its slots, and bootstrap.sh refuses that.
+has_recovered() { look all && sh "$here/bootstrap.sh" --plan >/dev/null; }
+
+# resume: waits for all nodes, including the departing ones, and closes the slot that the stopped move has left open.
+resume() {
+  until_true 'the cluster has not recovered; when it has, run this command again' has_recovered
+  renew_lock
+  quietly sh "$here/bootstrap.sh"
+  refresh
+  check_removals
+  finish_open_slots
+}
+
+planned_slots() { awk '{ slots += $3 } END { print slots + 0 }' "$work/moves"; }
+
 move_slots() {
-  total=$(awk '{ slots += $3 } END { print slots + 0 }' "$work/moves")
-  moved=0
-  while read -r source target count <"$work/moves"; do
+  total=$(planned_slots)
+  failures=0
+  while read -r from to count <"$work/moves"; do
     if [ "$count" -gt "$batch" ]; then count=$batch; fi
-    say "$source $target $count" >"$work/next"
-    check_memory "$work/next"
     await_agreement
-    quietly manage reshard --cluster-from "$(state_of "$source" 2)" --cluster-to "$(state_of "$target" 2)" \
-      --cluster-slots "$count" --cluster-timeout "$migrate_timeout" --cluster-yes ||
-      fail "the move from $source to $target has stopped; run this command again"
-    moved=$((moved + count))
-    say "moved $moved of $total slots ($source to $target)"
+    say "$from $to $count" >"$work/next"
+    check_memory "$work/next"
+    if move_batch "$from" "$to" "$count"; then
+      failures=0
+      say "moved $((total - $(planned_slots) + count)) of $total slots ($from to $to)"
+    else
+      failures=$((failures + 1))
+      [ "$failures" -lt 3 ] || fail "the move from $from to $to has stopped three times; run this command again"
+      say "the move from $from to $to has stopped; it continues once every node answers"
+      resume
+    fi
     # Plan again from the real slots, because a shard may have failed over.
     until_true 'not every node answers' look all
     plan_moves 0
@@ -458,7 +577,8 @@ move_slots() {
 
 # remove_node NAME: Redis itself refuses to reset a primary that has keys. The new id lets the node join again later.
 remove_node() {
-  on "$1" cluster nodes | awk '$3 ~ /myself/ && NF == 8 { empty = 1 } END { exit !empty }' || fail "$1 still has slots, so it stays"
+  on "$1" cluster nodes | awk '$3 ~ /myself/ && ($3 ~ /slave/ || NF == 8) { empty = 1 } END { exit !empty }' ||
+    fail "$1 still has slots, so it stays"
   on "$1" cluster reset hard >/dev/null || fail "$1 cannot leave the cluster"
   # A replica still has its keys on disk, and would claim their slots after a restart.
   until_true "$1 has not emptied its snapshot" on "$1" save >/dev/null
@@ -473,7 +593,7 @@ is_as_declared() {
   [ ! -s "$work/gone" ] || { echo 'a removed node is still remembered' >&2; return 1; }
   awk 'FNR == NR { name[$2] = $1; rank[$2] = $7; next }
     ($2 in rank) && (rank[$2] == 0) != ($5 != "-") { print $1 " sees " name[$2] " in another role"; exit 1 }
-  ' "$work/state" "$work/views" >&2 && quietly manage check
+  ' "$work/state" "$work/views" >&2 && slots_agree
 }
 
 # --- 1. Check before changing anything
@@ -506,9 +626,7 @@ check_removals
 forget_gone_nodes
 
 # --- 3. Move the slots
-open_slots >"$work/open"
-while read -r slot source target; do finish_move "$slot" "$source" "$target"; done <"$work/open"
-[ ! -s "$work/open" ] || refresh
+finish_open_slots
 plan_moves 1
 move_slots
 

@@ -47,7 +47,43 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-k() { kubectl --namespace cache "$@"; }
+# kubectl_within SECONDS ARGUMENT…: ends kubectl after that time. Its own --request-timeout does not limit `exec`, which hangs if
+# the pod's node loses power, and macOS has no `timeout`. kubectl stays in the foreground, where Ctrl-C reaches it.
+kubectl_within() {
+  kubectl_seconds=$1
+  shift
+  kubectl_began=$(date +%s)
+  kubectl_status=0
+  sh -c '
+    left=$1
+    shift
+    while sleep 1 && kill -0 $$; do
+      left=$((left - 1))
+      [ "$left" -gt 0 ] || kill $$
+    done >/dev/null 2>&1 &
+    exec kubectl "$@"
+  ' sh "$kubectl_seconds" --namespace cache "$@" || kubectl_status=$?
+  if [ "$kubectl_status" != 0 ] && [ $(($(date +%s) - kubectl_began)) -ge "$kubectl_seconds" ]; then
+    echo "kubectl $1 has not finished within ${kubectl_seconds}s" >&2
+  fi
+  return "$kubectl_status"
+}
+
+# k ARGUMENT…: a request gets a minute. A command that waits gets $limit seconds more.
+k() {
+  case $1 in
+  apply | delete | rollout | wait) kubectl_within $((60 + limit)) "$@" ;;
+  *) kubectl_within 60 "$@" ;;
+  esac
+}
+
+# is_pod_ready POD: ends the script if the cluster does not say. Callers skip their checks for a pod that is not ready.
+is_pod_ready() {
+  readiness=$(k get pod "$1" --ignore-not-found -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}') ||
+    fail "cannot read the pod $1"
+  [ "$readiness" = True ]
+}
+
 say() { printf '%s\n' "$*"; }
 fail() {
   printf '%s: %s\n' "${0##*/}" "$*" >&2
@@ -60,9 +96,9 @@ refuse() {
 
 # The declared nodes: the name, and the digest in the annotations of its objects.
 declared() {
-  echo redis-pages-0 eae88dc1cc
-  echo redis-pages-1 f94529f4bc
-  echo redis-pages-2 8aa6bc1ac6
+  echo redis-pages-0 838bb7bc87
+  echo redis-pages-1 dffbc756d0
+  echo redis-pages-2 d45aab5315
 }
 declared_digest() { declared | awk -v name="$1" '$1 == name { print $2 }'; }
 nodes=$(declared | cut -d ' ' -f 1)
@@ -330,7 +366,8 @@ await() {
 }
 
 probe() { k exec "$1-0" -c redis -- sh /scripts/probe.sh "$2"; }
-is_ready() { [ "$(k get pod "$1-0" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}')" = True ]; }
+# The subshell lets a wait go on if the cluster does not answer.
+is_ready() { (is_pod_ready "$1-0"); }
 applied_script() { k get configmap redis-pages-scripts -o "jsonpath={.data.$1\\.sh}"; }
 rendered_digest() { k get "$1" "$2" -o 'jsonpath={.metadata.annotations.hagen\.dev/rendered-digest}'; }
 layout_text() { sed -n '/^layout() {$/,/^}$/p'; }
@@ -392,16 +429,63 @@ check_places() {
   [ -z "$moved" ] || refuse "the apply moves pods to another zone/shard:$moved list the running nodes under \`layout\` in the blueprint, and apply again."
 }
 
-# reshard OPTION…: runs reshard.sh in a pod. A mounted ConfigMap can be a minute old, so the pod gets fresh copies.
+# in_first_pod SECONDS COMMAND…
+in_first_pod() {
+  pod_seconds=$1
+  shift
+  kubectl_within "$pod_seconds" exec -i "$first_node-0" -c redis -- "$@"
+}
+
+# end_lease: the script in the pod ends at its next step. If this call fails too, the lease expires within 30 s.
+end_lease() { in_first_pod 10 rm -f "$directory/lease" </dev/null >/dev/null 2>&1 || true; }
+
+# keep_lease PID: renews the lease every five seconds while that kubectl runs. kubectl does not notice that the pod's node has
+# lost power, so this ends it once the lease has long expired.
+keep_lease() {
+  renewed=$(date +%s)
+  while kill -0 "$1" 2>/dev/null; do
+    sleep 1
+    lease_age=$(($(date +%s) - renewed))
+    [ "$lease_age" -ge 5 ] || continue
+    if in_first_pod 10 touch "$directory/lease" </dev/null >/dev/null 2>&1; then
+      renewed=$(date +%s)
+    elif [ "$lease_age" -ge 45 ]; then
+      kill "$1" 2>/dev/null || true
+      fail "the pod $first_node-0 has not answered for ${lease_age}s. When it runs, run this script again."
+    fi
+  done
+}
+
+# interrupt STATUS: ends this script together with the one in the pod.
+interrupt() {
+  kill "$remote" 2>/dev/null || true
+  end_lease
+  exit "$1"
+}
+
+# reshard OPTION…: runs reshard.sh in a pod. A mounted ConfigMap can be a minute old, so the pod gets fresh copies. The end of
+# kubectl stops no process in the pod, so reshard.sh works only while this script renews its lease.
 # shellcheck disable=SC2016  # the pod expands these variables
 reshard() {
   await "$first_node runs" probe "$first_node" live
-  directory=$(k exec -i "$first_node-0" -c redis -- sh -c 'cd "$(mktemp -d)" && cat >reshard.sh && pwd' <"$reshard_script") || return 1
+  directory=$(in_first_pod 60 sh -c 'cd "$(mktemp -d)" && cat >reshard.sh && pwd' <"$reshard_script") || return 1
   for script in bootstrap failback; do
-    applied_script "$script" | k exec -i "$first_node-0" -c redis -- sh -c 'cat >"$0"' "$directory/$script.sh" || return 1
+    applied_script "$script" | in_first_pod 60 sh -c 'cat >"$0"' "$directory/$script.sh" || return 1
   done
-  k exec "$first_node-0" -c redis -- env "HAGEN_WAIT=$limit" \
-    sh -c 'trap "rm -r $0" EXIT; sh "$0/reshard.sh" "$@"' "$directory" "$@"
+  kubectl --namespace cache exec "$first_node-0" -c redis -- \
+    env "HAGEN_WAIT=$limit" "HAGEN_LEASE=$directory/lease" \
+    sh -c 'trap "rm -r $0" EXIT; touch "$HAGEN_LEASE"; sh "$0/reshard.sh" "$@"' "$directory" "$@" &
+  remote=$!
+  trap 'interrupt 129' HUP
+  trap 'interrupt 130' INT
+  trap 'interrupt 143' TERM
+  keep_lease "$remote"
+  trap - HUP INT TERM
+  remote_status=0
+  wait "$remote" || remote_status=$?
+  # kubectl may have lost its connection to a script that still runs.
+  [ "$remote_status" = 0 ] || end_lease
+  return "$remote_status"
 }
 
 # find_departing: sets `departing` to the nodes that have objects, but are not declared.
@@ -450,7 +534,8 @@ restart_outdated() {
   primaries=
   for node in $outdated; do
     await "$node has written its append-only file" has_append_only_file "$node"
-    if [ "$(probe "$node" role)" = master ]; then primaries="$primaries $node"; else replicas="$replicas $node"; fi
+    # A node that does not answer may be a primary.
+    if [ "$(probe "$node" role)" = slave ]; then replicas="$replicas $node"; else primaries="$primaries $node"; fi
   done
   for node in $replicas $primaries; do
     await_sync
@@ -462,10 +547,10 @@ restart_outdated() {
 
 # await_bootstrap_job: the Job of the apply adds nodes too. If it takes longer than a minute, reshard.sh tells why.
 await_bootstrap_job() {
-  active=$(k get job redis-pages-bootstrap-aa535b0111 --ignore-not-found -o 'jsonpath={.status.active}')
+  active=$(k get job redis-pages-bootstrap-3ab2a04685 --ignore-not-found -o 'jsonpath={.status.active}')
   [ "${active:-0}" != 0 ] || return 0
   say 'waiting for the bootstrap Job'
-  k wait --for=condition=Complete --timeout=60s job/redis-pages-bootstrap-aa535b0111 >/dev/null 2>&1 || true
+  k wait --for=condition=Complete --timeout=60s job/redis-pages-bootstrap-3ab2a04685 >/dev/null 2>&1 || true
 }
 
 # has_no_own_data NODE: succeeds if the node is a replica, or has never had a volume.
@@ -493,7 +578,7 @@ delete_node() {
 # leftovers: prints the disruption budgets of removed shards, and the bootstrap Jobs of earlier applies.
 leftovers() {
   objects=$(k get poddisruptionbudgets --selector "$selector" -o name && k get jobs --selector app.kubernetes.io/component=job,app.kubernetes.io/instance=redis-pages,app.kubernetes.io/name=redis,app.kubernetes.io/part-of=cache -o name) || return 1
-  say "$objects" | awk -F- -v shards=1 -v current=job.batch/redis-pages-bootstrap-aa535b0111 '
+  say "$objects" | awk -F- -v shards=1 -v current=job.batch/redis-pages-bootstrap-3ab2a04685 '
     /^poddisruptionbudget.*-shard-[0-9]+$/ && $NF >= shards || /^job.*-bootstrap-[0-9a-f]+$/ && $0 != current'
 }
 
@@ -538,7 +623,7 @@ check_places
 find_outdated
 healthy=
 for node in $outdated; do
-  if is_ready "$node"; then healthy="$healthy $node"; else restart "$node"; fi
+  if is_pod_ready "$node-0"; then healthy="$healthy $node"; else restart "$node"; fi
 done
 outdated=$healthy
 for node in $nodes; do await "$node runs" probe "$node" live; done

@@ -66,6 +66,7 @@ trap 'rm -rf "$work"' EXIT
 # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
+trap 'exit 141' PIPE
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
@@ -82,11 +83,23 @@ export REDISCLI_AUTH
 # field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+# call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+# power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+call() {
+  call_seconds=$1
+  call_server=$2
+  shift 2
+  call_status=0
+  timeout "$call_seconds" redis-cli --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" || call_status=$?
+  [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+  return "$call_status"
+}
+
 # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
-  timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
+  call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
 }
 
 # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -105,17 +118,32 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+# has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+# waits for this script, and removes it when it ends.
+has_caller() {
+  [ -n "${HAGEN_LEASE:-}" ] || return 0
+  lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+  [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+}
+
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+# wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
 until_true() {
   what=$1
   shift
   since=$(date +%s)
-  until "$@" 2>"$work/why"; do
-    if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-      fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+  next_note=10
+  while has_caller; do
+    if "$@" 2>"$work/why"; then return 0; fi
+    waited=$(($(date +%s) - since))
+    [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+    if [ "$waited" -ge "$next_note" ]; then
+      say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+      next_note=$((waited + 20))
     fi
     sleep 1
   done
+  fail 'roll.sh has ended, so this script ends too'
 }
 
 # The sentinels: name host port zone.
@@ -131,7 +159,7 @@ store=pages
 watch() {
   at=$1
   shift
-  timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
+  call 10 "sentinel $at" -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" "$@" </dev/null
 }
 
 # seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
@@ -302,11 +330,27 @@ while read -r name rest; do
 done <"$work/sentinels"
 stop_if_refused
 
+# listens NAME: any response counts, even from a node that is loading its data, or refuses the login or the certificate.
+listens() {
+  timeout 10 redis-cli -h "$(field "$1" 2)" -p "$(field "$1" 3)" --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key ping </dev/null >"$work/reply" 2>&1 ||
+    grep -q -e SSL -e '^Error' "$work/reply"
+}
+
+# reaches_a_node SENTINEL: a node that this host cannot reach may still run, so the sentinels must have lost it too.
+reaches_a_node() {
+  for kind in master replicas; do
+    watch "$1" sentinel "$kind" "$store" || fail "sentinel $1 stopped answering"
+  done >"$work/view"
+  awk 'previous == "flags" && !/s_down|disconnected/ { found = 1 } { previous = $0 } END { exit !found }' "$work/view"
+}
+
 if [ "$forget" = yes ]; then
   while read -r name rest; do
-    # Any response counts, even from a node that is loading its data or refuses the login.
-    if timeout 10 redis-cli -h "$(field "$name" 2)" -p "$(field "$name" 3)" --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key ping </dev/null >/dev/null 2>&1; then refuse "$name answers: a copy still exists; recover it with a failover instead"; fi
+    if listens "$name"; then refuse "$name answers: a copy still exists; recover it with a failover instead"; fi
   done <"$work/layout"
+  while read -r name rest; do
+    if reaches_a_node "$name"; then refuse "sentinel $name still reaches a node, so a copy may exist"; fi
+  done <"$work/sentinels"
   stop_if_refused
   while read -r name rest; do change "$name" sentinel reset "$store"; done <"$work/sentinels"
   if [ "$plan" = yes ]; then say "plan: $changes commands; nothing was changed"; else say "the sentinels have forgotten the replicas: start the nodes, or run restore.sh first"; fi
@@ -366,7 +410,8 @@ setting() {
   [ "$now" = "$3" ] || change "$1" sentinel set "$store" "$2" "$3"
 }
 while read -r name rest; do
-  setting "$name" quorum 2
+  # The sentinel of a new pod sets its quorum by itself, once the others reach it (sentinel-start.sh).
+  [ "$(seen "$name" quorum)" = 1000 ] || setting "$name" quorum 2
   setting "$name" down-after-milliseconds 5000
   setting "$name" failover-timeout 10000
   setting "$name" parallel-syncs 1

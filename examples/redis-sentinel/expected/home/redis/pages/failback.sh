@@ -61,6 +61,7 @@ trap 'rm -rf "$work"' EXIT
 # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
+trap 'exit 141' PIPE
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
@@ -77,11 +78,23 @@ export REDISCLI_AUTH
 # field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+# call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+# power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+call() {
+  call_seconds=$1
+  call_server=$2
+  shift 2
+  call_status=0
+  timeout "$call_seconds" redis-cli --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" || call_status=$?
+  [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+  return "$call_status"
+}
+
 # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
-  timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
+  call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
 }
 
 # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -100,17 +113,32 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+# has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+# waits for this script, and removes it when it ends.
+has_caller() {
+  [ -n "${HAGEN_LEASE:-}" ] || return 0
+  lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+  [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+}
+
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+# wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
 until_true() {
   what=$1
   shift
   since=$(date +%s)
-  until "$@" 2>"$work/why"; do
-    if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-      fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+  next_note=10
+  while has_caller; do
+    if "$@" 2>"$work/why"; then return 0; fi
+    waited=$(($(date +%s) - since))
+    [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+    if [ "$waited" -ge "$next_note" ]; then
+      say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+      next_note=$((waited + 20))
     fi
     sleep 1
   done
+  fail 'roll.sh has ended, so this script ends too'
 }
 
 # The sentinels: name host port zone.
@@ -126,7 +154,7 @@ store=pages
 watch() {
   at=$1
   shift
-  timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
+  call 10 "sentinel $at" -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" "$@" </dev/null
 }
 
 # seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
@@ -271,7 +299,8 @@ if [ "$owner" = "$target" ]; then
   exit 0
 fi
 asked=$(awk 'NR == 1 { print $1 }' "$work/sentinels")
-watch "$asked" sentinel ckquorum "$store" >"$work/reply" 2>&1 || fail "$(cat "$work/reply"); left as it is"
+# The sentinel of a new pod has no quorum until the others reach it.
+until_true "sentinel $asked sees no quorum; left as it is" watch "$asked" sentinel ckquorum "$store" >/dev/null
 
 # in_sync: succeeds if the declared node replicates from the primary and has finished syncing.
 in_sync() {
@@ -286,6 +315,7 @@ if [ "$plan" = yes ]; then exit 0; fi
 
 # --- 2. Give the target the lowest priority, so that Sentinel chooses it
 before=$(on "$target" config get replica-priority | tail -n 1)
+[ -n "$before" ] || fail "cannot read the priority of $target; left as it is"
 paused=no
 restore() {
   on "$target" config set replica-priority "$before" >/dev/null 2>&1 || true

@@ -67,6 +67,7 @@ trap 'rm -rf "$work"' EXIT
 # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
+trap 'exit 141' PIPE
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
@@ -83,11 +84,23 @@ export REDISCLI_AUTH
 # field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
+# call SECONDS SERVER ARGUMENT…: runs redis-cli as the operator, and ends it after that time. A server that is frozen or has lost
+# power closes no connection, so redis-cli would wait for ever. SERVER is only for the message.
+call() {
+  call_seconds=$1
+  call_server=$2
+  shift 2
+  call_status=0
+  timeout "$call_seconds" redis-cli --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" || call_status=$?
+  [ "$call_status" != 124 ] || say "$call_server has not answered within ${call_seconds}s" >&2
+  return "$call_status"
+}
+
 # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
-  timeout 10 redis-cli -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
+  call 10 "$at" -e -h "$(field "$at" 2)" -p "$(field "$at" 3)" "$@" </dev/null
 }
 
 # info NAME SECTION KEY: one line of INFO or, with section `cluster`, of CLUSTER INFO.
@@ -106,17 +119,32 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
+# has_caller: the end of `kubectl exec` stops no process in the pod. So roll.sh keeps touching the file HAGEN_LEASE while it
+# waits for this script, and removes it when it ends.
+has_caller() {
+  [ -n "${HAGEN_LEASE:-}" ] || return 0
+  lease_renewed=$(date -r "$HAGEN_LEASE" +%s 2>/dev/null) || return 1
+  [ $(($(date +%s) - lease_renewed)) -lt 30 ]
+}
+
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds. WHAT says what is
+# wrong until then. Every step begins with such a wait, so this is also where a script without a caller ends.
 until_true() {
   what=$1
   shift
   since=$(date +%s)
-  until "$@" 2>"$work/why"; do
-    if [ $(($(date +%s) - since)) -ge "$limit" ]; then
-      fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+  next_note=10
+  while has_caller; do
+    if "$@" 2>"$work/why"; then return 0; fi
+    waited=$(($(date +%s) - since))
+    [ "$waited" -lt "$limit" ] || fail "waited ${limit}s: $what. $(head -n 3 "$work/why")"
+    if [ "$waited" -ge "$next_note" ]; then
+      say "waiting (${waited}s of ${limit}s): $what. $(head -n 1 "$work/why")" >&2
+      next_note=$((waited + 20))
     fi
     sleep 1
   done
+  fail 'roll.sh has ended, so this script ends too'
 }
 
 # The sentinels: name host port zone.
@@ -132,7 +160,7 @@ store=pages
 watch() {
   at=$1
   shift
-  timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
+  call 10 "sentinel $at" -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" "$@" </dev/null
 }
 
 # seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
@@ -193,11 +221,45 @@ table() {
   done <"$work/layout"
 }
 
+# spare_memory: prints the bytes that the host has available, or that the limit of the container or of the process leaves.
+# Unknown prints nothing.
+spare_memory() {
+  {
+    awk '$1 == "MemAvailable:" { printf "%.0f\n", $2 * 1024 }' /proc/meminfo || true
+    awk '/^Max data size/ && $4 != "unlimited" { print $4 }' /proc/self/limits || true
+    awk 'FNR == NR { limit = $1; next } $1 == "anon" && limit != "max" { printf "%.0f\n", limit - $2 }' \
+      /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.stat || true
+    awk 'FNR == NR { limit = $1; next } $1 == "total_rss" { printf "%.0f\n", limit - $2 }' \
+      /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat || true
+  } 2>/dev/null | sort -n | head -n 1
+}
+
+# saved_memory: prints the bytes that the server used when it wrote the snapshot that was checked last. Unknown prints nothing.
+saved_memory() { sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | sort -n | tail -n 1; }
+
+# check_within KIB PROGRAM FILE: the program loads each key whole. Without a limit of its own, the kernel would kill the
+# container, or a server beside it. A program that aborts writes no core file.
+# shellcheck disable=SC3045  # dash, bash and BusyBox have these options
+check_within() (
+  ulimit -c 0
+  [ -z "$1" ] || ulimit -d "$1"
+  "$2" "$3" || exit 1
+)
+
+# lacked_memory KIB: whether that limit may have stopped the check. Redis 7 reports that like a damaged value.
+lacked_memory() {
+  [ -n "$1" ] && ! grep -q -e 'RDB CRC error' -e 'Invalid object type' "$work/checked" || return 1
+  # The allocator takes up to a third more than the data, and the program needs some memory to start.
+  saved=$(saved_memory)
+  [ $((${saved:-0} / 768 + 32768)) -gt "$1" ]
+}
+
 # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
 # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
-# either.
+# either. A check that cannot run to its end says so, and stops no backup and no restore.
 snapshot() {
   why=
+  : >"$work/checked"
   # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
   case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
   REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
@@ -205,13 +267,18 @@ snapshot() {
   esac
   [ "$(tail -c 9 "$1" | od -A n -t x1 -N 1 | tr -d ' ')" = ff ] || why=${why:-'its end is missing'}
   [ -z "$why" ] || return 1
-  for check in valkey-check-rdb redis-check-rdb; do
-    command -v "$check" >/dev/null || continue
-    if "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
-    why="$check: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
-    if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
-    return 1
-  done
+
+  if ! check=$(command -v valkey-check-rdb || command -v redis-check-rdb); then
+    echo "note: the keys in ${1##*/} were not checked, because redis-check-rdb is not installed" >&2
+    return 0
+  fi
+  # Three quarters of the spare memory, in KiB.
+  room=$(spare_memory | awk '{ printf "%.0f", ($1 > 0 ? $1 : 0) * 0.75 / 1024 + 1 }')
+  if check_within "$room" "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
+  why="${check##*/}: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
+  if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
+  lacked_memory "$room" || return 1
+  echo "note: not all keys in ${1##*/} were checked, because the check has only $((room / 1024)) MiB here" >&2
 }
 
 refuse() {

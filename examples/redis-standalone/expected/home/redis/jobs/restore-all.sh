@@ -43,7 +43,43 @@ case $#:${1:-} in
 esac
 set_dir=$1
 
-k() { kubectl --namespace notes "$@"; }
+# kubectl_within SECONDS ARGUMENT…: ends kubectl after that time. Its own --request-timeout does not limit `exec`, which hangs if
+# the pod's node loses power, and macOS has no `timeout`. kubectl stays in the foreground, where Ctrl-C reaches it.
+kubectl_within() {
+  kubectl_seconds=$1
+  shift
+  kubectl_began=$(date +%s)
+  kubectl_status=0
+  sh -c '
+    left=$1
+    shift
+    while sleep 1 && kill -0 $$; do
+      left=$((left - 1))
+      [ "$left" -gt 0 ] || kill $$
+    done >/dev/null 2>&1 &
+    exec kubectl "$@"
+  ' sh "$kubectl_seconds" --namespace notes "$@" || kubectl_status=$?
+  if [ "$kubectl_status" != 0 ] && [ $(($(date +%s) - kubectl_began)) -ge "$kubectl_seconds" ]; then
+    echo "kubectl $1 has not finished within ${kubectl_seconds}s" >&2
+  fi
+  return "$kubectl_status"
+}
+
+# k ARGUMENT…: a request gets a minute. A command that waits gets $limit seconds more.
+k() {
+  case $1 in
+  apply | delete | rollout | wait) kubectl_within $((60 + limit)) "$@" ;;
+  *) kubectl_within 60 "$@" ;;
+  esac
+}
+
+# is_pod_ready POD: ends the script if the cluster does not say. Callers skip their checks for a pod that is not ready.
+is_pod_ready() {
+  readiness=$(k get pod "$1" --ignore-not-found -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}') ||
+    fail "cannot read the pod $1"
+  [ "$readiness" = True ]
+}
+
 say() { printf '%s\n' "$*"; }
 fail() {
   printf '%s: %s\n' "${0##*/}" "$*" >&2
@@ -56,8 +92,9 @@ refuse() {
 
 name=redis-jobs
 limit=${HAGEN_WAIT:-600}
-ask() { k exec "$name-0" -c redis -- sh /scripts/cli.sh "$@"; }
-is_ready() { [ "$(k get pod "$name-0" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}')" = True ]; }
+ask() { k exec "$name-0" -c redis -- timeout 10 sh /scripts/cli.sh "$@"; }
+# The subshell lets a wait go on if the cluster does not answer.
+is_ready() { (is_pod_ready "$name-0"); }
 
 # await WHAT COMMAND…: retries until the command succeeds, for at most $limit seconds.
 await() {
@@ -77,7 +114,12 @@ count_keys() {
   say "$keyspace" | awk -F '[=,]' '/^db/ { keys += $2 } END { print keys + 0 }'
 }
 manifest_value() { say "$entry" | sed -n "s/.*\"$1\": \"\([^\"]*\)\".*/\1/p"; }
-send() { k exec -i "$name-0" -c redis -- sh /scripts/restore.sh "$@" "$(manifest_value sha256)" "$stamp" <"$file"; }
+# transfer_seconds PATH: the limit for a program that shows no progress. It allows ten minutes, and then 64 KiB a second.
+transfer_seconds() { du -skL "$1" | awk '{ print 600 + int($1 / 64) }'; }
+send() {
+  seconds=$(($(transfer_seconds "$file") + limit))
+  kubectl_within "$seconds" exec -i "$name-0" -c redis -- sh /scripts/restore.sh "$@" "$(manifest_value sha256)" "$stamp" <"$file"
+}
 has_loaded() { k exec "$name-0" -c redis -- test -d "$aside" && ask ping && is_ready; }
 
 [ -r "$set_dir/manifest.json" ] || refuse "$set_dir has no manifest.json: the backup is incomplete"

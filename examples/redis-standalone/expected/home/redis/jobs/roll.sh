@@ -46,7 +46,43 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-k() { kubectl --namespace notes "$@"; }
+# kubectl_within SECONDS ARGUMENT…: ends kubectl after that time. Its own --request-timeout does not limit `exec`, which hangs if
+# the pod's node loses power, and macOS has no `timeout`. kubectl stays in the foreground, where Ctrl-C reaches it.
+kubectl_within() {
+  kubectl_seconds=$1
+  shift
+  kubectl_began=$(date +%s)
+  kubectl_status=0
+  sh -c '
+    left=$1
+    shift
+    while sleep 1 && kill -0 $$; do
+      left=$((left - 1))
+      [ "$left" -gt 0 ] || kill $$
+    done >/dev/null 2>&1 &
+    exec kubectl "$@"
+  ' sh "$kubectl_seconds" --namespace notes "$@" || kubectl_status=$?
+  if [ "$kubectl_status" != 0 ] && [ $(($(date +%s) - kubectl_began)) -ge "$kubectl_seconds" ]; then
+    echo "kubectl $1 has not finished within ${kubectl_seconds}s" >&2
+  fi
+  return "$kubectl_status"
+}
+
+# k ARGUMENT…: a request gets a minute. A command that waits gets $limit seconds more.
+k() {
+  case $1 in
+  apply | delete | rollout | wait) kubectl_within $((60 + limit)) "$@" ;;
+  *) kubectl_within 60 "$@" ;;
+  esac
+}
+
+# is_pod_ready POD: ends the script if the cluster does not say. Callers skip their checks for a pod that is not ready.
+is_pod_ready() {
+  readiness=$(k get pod "$1" --ignore-not-found -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}') ||
+    fail "cannot read the pod $1"
+  [ "$readiness" = True ]
+}
+
 say() { printf '%s\n' "$*"; }
 fail() {
   printf '%s: %s\n' "${0##*/}" "$*" >&2
@@ -59,8 +95,9 @@ refuse() {
 
 name=redis-jobs
 limit=${HAGEN_WAIT:-600}
-ask() { k exec "$name-0" -c redis -- sh /scripts/cli.sh "$@"; }
-is_ready() { [ "$(k get pod "$name-0" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}')" = True ]; }
+ask() { k exec "$name-0" -c redis -- timeout 10 sh /scripts/cli.sh "$@"; }
+# The subshell lets a wait go on if the cluster does not answer.
+is_ready() { (is_pod_ready "$name-0"); }
 
 # await WHAT COMMAND…: retries until the command succeeds, for at most $limit seconds.
 await() {
@@ -371,7 +408,7 @@ is_outdated() {
 # check_memory: the new pod loads all keys before it evicts any. If they need much more than its lower limit, the container
 # would run out of memory at every start.
 check_memory() {
-  is_ready 2>/dev/null || return 0
+  is_pod_ready "$name-0" || return 0
   usage=$(ask info memory) || fail "$name-0 does not answer"
   needed=$(say "$usage" | tr -d '\r' | awk -F : -v memory="$memory" '
     { info[$1] = $2 }
@@ -381,6 +418,11 @@ check_memory() {
     }')
   [ -z "$needed" ] || refuse "the keys need about $needed MiB, and the new pod has $((memory / 1048576)) MiB, so it may not start." \
     "Raise \`memory\` and apply again before a drain restarts the pod. If you need fewer keys, delete them and run this script again."
+}
+
+save_data() {
+  say "waiting until $name-0 has saved its data"
+  kubectl_within $((60 + limit)) exec "$name-0" -c redis -- timeout "$limit" sh /scripts/cli.sh save >/dev/null
 }
 
 # --- 1. Check. Flux applies nothing until the volume has grown, so the check of the apply may have to wait for step 2.
@@ -402,10 +444,10 @@ complete_apply
 
 # --- 3. Restart the pod. The server writes its data to the volume before it stops.
 if is_outdated; then
-  if is_ready; then
+  if is_pod_ready "$name-0"; then
     persistence=$(ask info persistence) || fail "$name-0 does not answer"
     case $persistence in
-    *_status:err*) ask save >/dev/null || refuse 'the server cannot write to its volume, so a restart would lose data. See its log.' ;;
+    *_status:err*) save_data || refuse 'the server cannot write to its volume, so a restart would lose data. See its log.' ;;
     esac
   fi
   say "$name-0 restarts"

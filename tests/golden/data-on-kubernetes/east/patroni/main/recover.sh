@@ -71,8 +71,33 @@ say() { printf '%s\n' "$*"; }
 # Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
-kube() { kubectl "$@"; }
-k() { kube --namespace store "$@"; }
+# Seconds for a deletion, a switchover or a listing of the archive. Restores and backups run in pods, without a limit.
+limit=3600
+# kubectl_within SECONDS ARGUMENT…: ends kubectl after that time. Its own --request-timeout does not limit `exec`, which hangs if
+# the pod's node loses power, and macOS has no `timeout`. kubectl stays in the foreground, where Ctrl-C reaches it.
+kubectl_within() {
+  kubectl_seconds=$1
+  shift
+  kubectl_began=$(date +%s)
+  kubectl_status=0
+  sh -c '
+    left=$1
+    shift
+    while sleep 1 && kill -0 $$; do
+      left=$((left - 1))
+      [ "$left" -gt 0 ] || kill $$
+    done >/dev/null 2>&1 &
+    exec kubectl "$@"
+  ' sh "$kubectl_seconds" --namespace store "$@" || kubectl_status=$?
+  if [ "$kubectl_status" != 0 ] && [ $(($(date +%s) - kubectl_began)) -ge "$kubectl_seconds" ]; then
+    echo "kubectl $1 has not finished within ${kubectl_seconds}s" >&2
+  fi
+  return "$kubectl_status"
+}
+
+# kube SECONDS VERB ARGUMENT...: a restore plan passes its context, because the current one may be another cluster.
+kube() { kubectl_within "$1" "$2" ${HAGEN_KUBE_CONTEXT:+"--context=$HAGEN_KUBE_CONTEXT"} "${@:3}"; }
+k() { if [ "$1" = delete ]; then kube "$limit" "$@"; else kube 90 "$@"; fi; }
 # The same command as text, for messages that you can paste.
 printf -v pasted '%q ' kubectl --namespace store
 
@@ -235,8 +260,9 @@ inside() {
     local pod=$1; shift
     k exec "$pod" --container=patroni -- "$@"
 }
+# psql has a limit of its own, because it would outlast kubectl.
 # shellcheck disable=SC2016  # expanded in the pod
-ask() { inside "$1" sh -c 'PGPASSWORD=$PATRONI_SUPERUSER_PASSWORD exec /usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$0"' "$2"; }
+ask() { inside "$1" sh -c 'PGPASSWORD=$PATRONI_SUPERUSER_PASSWORD exec timeout --verbose 60 /usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$0"' "$2"; }
 
 # PostgreSQL recognises a target time only by a later commit, and archives a WAL file only when it is full or archive_timeout ends.
 # archive_now WHERE: commits an empty transaction on the primary, closes its WAL file, and waits until the archive has that file.
@@ -263,7 +289,7 @@ unreached() {
 # Runs pgBackRest in the pod that `witness` chose. Unsets the restore options, which a newly restored pod still has.
 reader=()
 backrest() {
-    k exec "${reader[@]}" -- env --unset=PGBACKREST_TYPE --unset=PGBACKREST_REPO --unset=PGBACKREST_SET "${pgbackrest[@]}" "$@"
+    kube "$limit" exec "${reader[@]}" -- env --unset=PGBACKREST_TYPE --unset=PGBACKREST_REPO --unset=PGBACKREST_SET "${pgbackrest[@]}" "$@"
 }
 # moment TIME: converts to seconds. Runs in a pod, because the local `date` may not parse times.
 moment() { k exec "${reader[@]}" -- date --date="$1" +%s; }
@@ -438,8 +464,8 @@ keep_volumes() {
         say 'there are no volumes to keep'
     else
         for volume in $volumes; do
-            kube patch pv "$volume" --patch '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' >/dev/null
-            [ "$(kube get pv "$volume" --output='jsonpath={.spec.persistentVolumeReclaimPolicy}')" = Retain ] ||
+            k patch pv "$volume" --patch '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' >/dev/null
+            [ "$(k get pv "$volume" --output='jsonpath={.spec.persistentVolumeReclaimPolicy}')" = Retain ] ||
                 fail "volume $volume would be deleted with its claim: nothing was removed"
         done
         k get pvc --selector="$selector" --output=yaml > "$claims"
@@ -461,9 +487,10 @@ etcd() {
 
 # Deletes the cluster's keys, so that the next start recreates the cluster.
 forget_cluster() {
+    local left
     etcd del --prefix /hagen/store/patroni-main/ >/dev/null
-    [ -z "$(etcd get --prefix --keys-only /hagen/store/patroni-main/)" ] ||
-        fail 'etcd still has keys of the cluster: check that no member is running'
+    left=$(etcd get --prefix --keys-only /hagen/store/patroni-main/) || fail 'etcd does not answer any more: the keys of the cluster may still exist'
+    [ -z "$left" ] || fail 'etcd still has keys of the cluster: check that no member is running'
     say 'the consensus store has forgotten the cluster'
 }
 
@@ -476,8 +503,9 @@ method() {
 
 # Saves the dynamic configuration and the timeline. If an earlier run stopped after this point, keeps what that run saved.
 save() {
-    local pod=$1 timeline
-    case $(recorded pending) in yes | unknown) return 0 ;; esac
+    local pod=$1 timeline pending
+    pending=$(recorded pending)
+    case $pending in yes | unknown) return 0 ;; esac
     inside "$pod" patronictl show-config > "$work/dynamic" || fail "cannot read the cluster configuration from $pod"
     case $(cat -- "$work/dynamic") in
         '' | null | '{}') fail "$pod reports an empty cluster configuration" ;;
@@ -491,7 +519,7 @@ save() {
 }
 
 replace() {
-    local environment pod waited=0 restarts
+    local environment pod waited=0 restarts pending
     k get "statefulset/$object" >/dev/null || refuse "there is no StatefulSet $object: apply it first"
     # Run all checks before stopping anything.
     etcd get --prefix --keys-only /hagen/store/patroni-main/ >/dev/null || refuse 'no member of etcd answers'
@@ -505,7 +533,8 @@ replace() {
         save "$pod"
     else
         # The timeline and the dynamic configuration are unknown, unless an earlier run saved them.
-        if [ "$(recorded pending)" != yes ]; then
+        pending=$(recorded pending)
+        if [ "$pending" != yes ]; then
             printf unknown > "$work/timeline"
             put timeline "$work/timeline"
             printf unknown > "$work/pending"
@@ -531,7 +560,8 @@ replace() {
         [ $((waited % 60)) -ne 0 ] || say "restoring for $waited s"
     done
     # Preserve the dynamic configuration, because a new cluster has only the settings from patroni.yml.
-    if [ "$(recorded pending)" = yes ]; then
+    pending=$(recorded pending)
+    if [ "$pending" = yes ]; then
         recorded dynamic > "$work/dynamic"
         [ -s "$work/dynamic" ] || fail "the ConfigMap $record does not hold the configuration any more"
         k exec --stdin "${pods[0]}" --container=patroni -- patronictl edit-config --replace - --force < "$work/dynamic" >/dev/null ||
@@ -564,18 +594,21 @@ await() { # COUNT
     done
 }
 await_job() {
-    local state
+    local state waited=0
     until state=$(k get job "$1" --output='jsonpath={.status.succeeded}/{.status.conditions[?(@.type=="Failed")].status}') && [ "$state" = 1/ ]; do
         [ "${state#*/}" != True ] || { k logs "job/$1" --tail=20 >&2; fail "job $1 failed: delete it, then run --go-on again"; }
         sleep 2
+        waited=$((waited + 2))
+        [ $((waited % 60)) -ne 0 ] || say "still waiting for the job $1 after $waited s"
     done
 }
 
 # Replace the first pod: it still has the restore settings in its environment, and its next restore would use them.
 renew_first() {
-    local revision follower at leader said word
+    local revision running_revision follower at leader said word
     revision=$(k get "statefulset/$object" --output='jsonpath={.status.updateRevision}')
-    [ "$(k get pod "${pods[0]}" --output='jsonpath={.metadata.labels.controller-revision-hash}')" != "$revision" ] || return 0
+    running_revision=$(k get pod "${pods[0]}" --output='jsonpath={.metadata.labels.controller-revision-hash}')
+    [ "$running_revision" != "$revision" ] || return 0
     leader=$(primary) || fail 'there is no primary: check patronictl list'
     if [ "$leader" = "${pods[0]}" ] && [ "$followers" -gt 0 ]; then
         # Only a synchronous standby may take over, and there may briefly be none while a member rejoins.
@@ -588,7 +621,7 @@ renew_first() {
         done
         [ -n "$follower" ] || fail "no member is a $word: check patronictl list, then run --go-on again"
         # patronictl exits with 0 even if it is refused, so check that the primary changed.
-        said=$(inside "$leader" patronictl switchover --leader "${names[0]}" --candidate "$follower" --force 2>&1) || true
+        said=$(kube "$limit" exec "$leader" --container=patroni -- patronictl switchover --leader "${names[0]}" --candidate "$follower" --force 2>&1) || true
         for ((at = 0; at < 30; at++)); do
             leader=$(primary) || leader=${pods[0]}
             [ "$leader" = "${pods[0]}" ] || break
@@ -601,13 +634,14 @@ renew_first() {
 }
 
 go_on() {
-    local leader job
+    local leader job pending
     leader=$(primary) || refuse 'there is no primary: run --replace first'
     case $(inside "$leader" env) in
         *PGBACKREST_TARGET=* | *PGBACKREST_TYPE=* | *PGBACKREST_TARGET_TIMELINE=*) ;;
         *) [ -n "$(recorded timeline)" ] || refuse 'nothing was replaced' ;;
     esac
-    [ "$(recorded pending)" = no ] || refuse '--replace has not finished: repeat that command to continue'
+    pending=$(recorded pending)
+    [ "$pending" = no ] || refuse '--replace has not finished: repeat that command to continue'
     would 'take a full backup' "start the other $followers members, and replace the pod ${pods[0]}" 'resume the pool and the CronJobs'
     # Back up before the others start. They are restored from the newest backup, and one from the abandoned history cannot follow.
     job=$full-tl$(ask "$leader" 'SELECT timeline_id FROM pg_control_checkpoint()')

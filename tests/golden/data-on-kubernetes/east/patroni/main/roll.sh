@@ -85,8 +85,40 @@ refuse() {
     exit 3
 }
 context=()
-k() { kubectl "${context[@]}" --namespace store "$@"; }
-ctl() { k exec "$1" --container=patroni -- patronictl "${@:2}"; }
+limit=$timeout
+# kubectl_within SECONDS ARGUMENT…: ends kubectl after that time. Its own --request-timeout does not limit `exec`, which hangs if
+# the pod's node loses power, and macOS has no `timeout`. kubectl stays in the foreground, where Ctrl-C reaches it.
+kubectl_within() {
+  kubectl_seconds=$1
+  shift
+  kubectl_began=$(date +%s)
+  kubectl_status=0
+  sh -c '
+    left=$1
+    shift
+    while sleep 1 && kill -0 $$; do
+      left=$((left - 1))
+      [ "$left" -gt 0 ] || kill $$
+    done >/dev/null 2>&1 &
+    exec kubectl "$@"
+  ' sh "$kubectl_seconds" --namespace store "$@" || kubectl_status=$?
+  if [ "$kubectl_status" != 0 ] && [ $(($(date +%s) - kubectl_began)) -ge "$kubectl_seconds" ]; then
+    echo "kubectl $1 has not finished within ${kubectl_seconds}s" >&2
+  fi
+  return "$kubectl_status"
+}
+
+# k ARGUMENT…: a request gets a minute. A command that waits gets $limit seconds more.
+k() {
+  case $1 in
+  apply | delete | rollout | wait) kubectl_within $((60 + limit)) "$@" ;;
+  *) kubectl_within 60 "$@" ;;
+  esac
+}
+
+# long_exec ARGUMENT...: kubectl exec, for a command that may take a whole step.
+long_exec() { kubectl_within $((60 + timeout)) exec "$@"; }
+ctl() { long_exec "$1" --container=patroni -- patronictl "${@:2}"; }
 
 # This runs on the caller's host, which may have an old bash.
 [ "${BASH_VERSINFO[0]}" -gt 4 ] || [ "${BASH_VERSINFO[0]}.${BASH_VERSINFO[1]}" = 4.4 ] || fail "this is bash $BASH_VERSION; 4.4 or newer is needed"
@@ -152,7 +184,7 @@ await() {
 # What the apply has delivered: the objects, the dynamic settings and patroni.yml.
 
 grow_volumes() {
-    local steps
+    local steps manager
     mapfile -t steps <<<"$volumes_steps"
     would "${steps[@]}" 'check that this output is applied, and restart the members that need it'
 
@@ -164,10 +196,11 @@ grow_volumes() {
     if is_applied; then return 0; fi
 
     # This script does not apply the rendered files unasked, because that would remove your own patches.
-    if [ "$(applier)" = gitops ]; then
+    manager=$(applier)
+    if [ "$manager" = gitops ]; then
         await 'the next sync of your GitOps tool' is_applied
     elif [ -n "$kustomization" ]; then
-        apply_cluster
+        apply_cluster "$manager"
     else
         fail "not finished: the volumes have grown, but $obstacle." \
             "The API server now accepts the apply: repeat it, and run $0 again."
@@ -176,7 +209,10 @@ grow_volumes() {
 
 # Prints who applies the StatefulSet. An apply under another field manager would conflict.
 applier() {
-    case " $(k get statefulset "$object" --output='jsonpath={.metadata.managedFields[*].manager}') " in
+    local managers
+    managers=$(k get statefulset "$object" --output='jsonpath={.metadata.managedFields[*].manager}') ||
+        fail "cannot read the StatefulSet $object"
+    case " $managers " in
         *kustomize-controller* | *argocd*) say gitops ;;
         *' hagen '*) say hagen ;;
         *' kubectl-client-side-apply '*) say client-side ;;
@@ -184,12 +220,12 @@ applier() {
     esac
 }
 
-# Applies only this cluster's objects, because services may have to wait for the jobs of a release.
+# apply_cluster MANAGER: applies only this cluster's objects, because services may have to wait for the jobs of a release.
 apply_cluster() {
-    local manager options=()
-    manager=$(applier)
+    local manager=$1 options=()
     [ "$manager" = client-side ] || options=(--server-side "--field-manager=$manager")
-    kubectl "${context[@]}" apply "${options[@]}" --kustomize "$kustomization" --selector="app.kubernetes.io/instance=$object" ||
+    # The empty --namespace lets the kustomization hold objects of other namespaces.
+    k apply "${options[@]}" --kustomize "$kustomization" --selector="app.kubernetes.io/instance=$object" --namespace= ||
         fail "cannot apply $kustomization"
 }
 
@@ -204,7 +240,7 @@ has_digest() {
 
 is_applied() {
     has_digest StatefulSet postgres-main-etcd 404494ae46dacb83 || return 1
-    has_digest StatefulSet "$object" c1e9beeb022729f7 && has_digest ConfigMap "$config_map" 977a196b6d29387e
+    has_digest StatefulSet "$object" c1e9beeb022729f7 && has_digest ConfigMap "$config_map" 01bf5e34e971d4ab
 }
 
 require_applied() {
@@ -227,7 +263,7 @@ applied_patroni_yml() { k get configmap "$config_map" --output='jsonpath={.data.
 # merge_settings [OPTION]: the Deployment merges them by itself too, but only this call shows that it has finished.
 merge_settings() {
     local status=0
-    obstacle=$(applied_patroni_yml | k exec --stdin deployment/postgres-main-settings -- \
+    obstacle=$(applied_patroni_yml | long_exec --stdin deployment/postgres-main-settings -- \
         /opt/hagen/settings.sh --config - "${settings_options[@]}" "$@" 2>&1) || status=$?
     case $status in
         0) [ -z "$obstacle" ] || say "$obstacle" ;;
@@ -272,7 +308,18 @@ await_deployments() {
 # The state of the members, and what counts as healthy.
 
 # ask POD COMMAND...: runs the Python program at the end of this file in a member.
-ask() { k exec "$1" --container=patroni -- python3 -c "$member_program" "${member_arguments[@]}" "${@:2}"; }
+# The program has its own limits, and ends before kubectl does. `other_context` leads to a member of another region.
+other_context=()
+ask() {
+    local seconds=90
+    case $2 in
+        await-settings) seconds=240 ;;
+        # The checkpoint and the restart may each take a whole step.
+        restart) seconds=$((90 + 2 * timeout)) ;;
+    esac
+    kubectl_within "$seconds" exec "$1" "${other_context[@]}" --container=patroni -- \
+        python3 -c "$member_program" "${member_arguments[@]}" "${@:2}"
+}
 
 # Sets `leader`, and `member[POD,FACT]` to what Kubernetes and each member's own Patroni report. Unknown facts are unset.
 declare -A member
@@ -573,7 +620,7 @@ require_room_in_zone() {
 
 # require_standby_limits REGION CONTEXT: a standby region stops replaying if a limit there is below the primary's.
 require_standby_limits() {
-    local standby_pod raised status=0 context=(--context "$2")
+    local standby_pod raised status=0 other_context=("--context=$2")
     read -r -a raised <<<"${member[$leader,raised]:-}"
     [ -n "${raised[*]}" ] || return 0
 
@@ -1152,11 +1199,11 @@ def post(path: str, body: bytes = b"{}", timeout: int = 30) -> None:
         sys.exit(text)
 
 
-def sql(query: str) -> str:
+def sql(query: str, timeout: int = 60) -> str:
     user = os.environ["PATRONI_SUPERUSER_USERNAME"]
     command = [f"{BIN}/psql", "-XAt", "-h", SOCKETS, "-p", PORT, "-U", user, "-d", "postgres", "-c", query]
     environment = {"PGPASSWORD": os.environ["PATRONI_SUPERUSER_PASSWORD"]}
-    return subprocess.check_output(command, env=environment, text=True).strip()
+    return subprocess.check_output(command, env=environment, text=True, timeout=timeout).strip()
 
 
 def control_file(directory: str = DATA) -> dict[str, str]:
@@ -1239,7 +1286,7 @@ def report_pending_restart(own: dict[str, Any]) -> None:
 def restart(timeout: str) -> None:
     # This shortens the restart, and keeps a standby from replaying old WAL that needs a higher limit.
     with contextlib.suppress(subprocess.CalledProcessError):
-        sql("CHECKPOINT")
+        sql("CHECKPOINT", int(timeout))
     post("/restart", timeout=int(timeout))
 
 
@@ -1334,7 +1381,7 @@ COMMANDS = {
 }
 try:
     COMMANDS[COMMAND](*ARGUMENTS)
-except (OSError, subprocess.CalledProcessError) as error:
+except (OSError, subprocess.SubprocessError) as error:
     sys.exit(str(error))
 PYTHON
 

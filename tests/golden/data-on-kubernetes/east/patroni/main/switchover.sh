@@ -47,7 +47,37 @@ names=(postgres-main-0-east postgres-main-1-east postgres-main-2-east )
 say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
-k() { kubectl --namespace store "$@"; }
+# Seconds for the switchover itself, which includes a checkpoint.
+limit=3600
+# kubectl_within SECONDS ARGUMENT…: ends kubectl after that time. Its own --request-timeout does not limit `exec`, which hangs if
+# the pod's node loses power, and macOS has no `timeout`. kubectl stays in the foreground, where Ctrl-C reaches it.
+kubectl_within() {
+  kubectl_seconds=$1
+  shift
+  kubectl_began=$(date +%s)
+  kubectl_status=0
+  sh -c '
+    left=$1
+    shift
+    while sleep 1 && kill -0 $$; do
+      left=$((left - 1))
+      [ "$left" -gt 0 ] || kill $$
+    done >/dev/null 2>&1 &
+    exec kubectl "$@"
+  ' sh "$kubectl_seconds" --namespace store "$@" || kubectl_status=$?
+  if [ "$kubectl_status" != 0 ] && [ $(($(date +%s) - kubectl_began)) -ge "$kubectl_seconds" ]; then
+    echo "kubectl $1 has not finished within ${kubectl_seconds}s" >&2
+  fi
+  return "$kubectl_status"
+}
+
+# k ARGUMENT…: a request gets a minute. A command that waits gets $limit seconds more.
+k() {
+  case $1 in
+  apply | delete | rollout | wait) kubectl_within $((60 + limit)) "$@" ;;
+  *) kubectl_within 60 "$@" ;;
+  esac
+}
 
 candidate=()
 case ${1:-} in
@@ -99,7 +129,7 @@ done
 say "clients are held in ${pools[*]}"
 sleep 2
 
-said=$(k exec "${pods[old]}" --container=patroni -- patronictl switchover --leader "${names[old]}" "${candidate[@]}" --force 2>&1) ||
+said=$(kubectl_within "$limit" exec "${pods[old]}" --container=patroni -- patronictl switchover --leader "${names[old]}" "${candidate[@]}" --force 2>&1) ||
     fail "Patroni did not hand over: $said"
 say "$said"
 # patronictl exits with 0 even if it is refused. A switchover with unknown status may still complete.
@@ -107,6 +137,7 @@ case $said in
     *'status unknown'*) ;;
     *'failed, details: '*) fail "Patroni did not hand over: ${said##*failed, details: }" ;;
 esac
+say 'waiting for the new primary'
 until new=$(primary) && [ "$new" != "$old" ]; do
     [ "$((SECONDS - began))" -lt 45 ] || fail 'no other primary: check patronictl list'
     sleep 0.5

@@ -65,11 +65,45 @@ each_slot() {
   tr , '\n' | awk -F- '/^[0-9]/ { for (slot = $1 + 0; slot <= $NF + 0; slot++) print slot }'
 }
 
+# spare_memory: prints the bytes that the host has available, or that the limit of the container or of the process leaves.
+# Unknown prints nothing.
+spare_memory() {
+  {
+    awk '$1 == "MemAvailable:" { printf "%.0f\n", $2 * 1024 }' /proc/meminfo || true
+    awk '/^Max data size/ && $4 != "unlimited" { print $4 }' /proc/self/limits || true
+    awk 'FNR == NR { limit = $1; next } $1 == "anon" && limit != "max" { printf "%.0f\n", limit - $2 }' \
+      /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.stat || true
+    awk 'FNR == NR { limit = $1; next } $1 == "total_rss" { printf "%.0f\n", limit - $2 }' \
+      /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat || true
+  } 2>/dev/null | sort -n | head -n 1
+}
+
+# saved_memory: prints the bytes that the server used when it wrote the snapshot that was checked last. Unknown prints nothing.
+saved_memory() { sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | sort -n | tail -n 1; }
+
+# check_within KIB PROGRAM FILE: the program loads each key whole. Without a limit of its own, the kernel would kill the
+# container, or a server beside it. A program that aborts writes no core file.
+# shellcheck disable=SC3045  # dash, bash and BusyBox have these options
+check_within() (
+  ulimit -c 0
+  [ -z "$1" ] || ulimit -d "$1"
+  "$2" "$3" || exit 1
+)
+
+# lacked_memory KIB: whether that limit may have stopped the check. Redis 7 reports that like a damaged value.
+lacked_memory() {
+  [ -n "$1" ] && ! grep -q -e 'RDB CRC error' -e 'Invalid object type' "$work/checked" || return 1
+  # The allocator takes up to a third more than the data, and the program needs some memory to start.
+  saved=$(saved_memory)
+  [ $((${saved:-0} / 768 + 32768)) -gt "$1" ]
+}
+
 # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
 # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
-# either.
+# either. A check that cannot run to its end says so, and stops no backup and no restore.
 snapshot() {
   why=
+  : >"$work/checked"
   # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
   case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
   REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
@@ -77,13 +111,18 @@ snapshot() {
   esac
   [ "$(tail -c 9 "$1" | od -A n -t x1 -N 1 | tr -d ' ')" = ff ] || why=${why:-'its end is missing'}
   [ -z "$why" ] || return 1
-  for check in valkey-check-rdb redis-check-rdb; do
-    command -v "$check" >/dev/null || continue
-    if "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
-    why="$check: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
-    if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
-    return 1
-  done
+
+  if ! check=$(command -v valkey-check-rdb || command -v redis-check-rdb); then
+    echo "note: the keys in ${1##*/} were not checked, because redis-check-rdb is not installed" >&2
+    return 0
+  fi
+  # Three quarters of the spare memory, in KiB.
+  room=$(spare_memory | awk '{ printf "%.0f", ($1 > 0 ? $1 : 0) * 0.75 / 1024 + 1 }')
+  if check_within "$room" "$check" "$1" >"$work/checked" 2>&1; then return 0; fi
+  why="${check##*/}: $(grep -v '^\[info\]' "$work/checked" | tail -n 3)"
+  if grep -q -e "Can't handle RDB format" -e 'Wrong signature' "$work/checked"; then return 2; fi
+  lacked_memory "$room" || return 1
+  echo "note: not all keys in ${1##*/} were checked, because the check has only $((room / 1024)) MiB here" >&2
 }
 
 # manifest_value KEY: reads lines of a manifest, which has one for each shard, and prints one value of each.
@@ -111,27 +150,24 @@ stop_helper() {
   helper_pid=
 }
 
+# become_helper OPTION…: replaces a background shell with a temporary server. A snapshot may have keys of the modules.
+become_helper() {
+# Redis 8's image bundles JSON, search, time series and Bloom filters. Its entrypoint would load them, but this script replaces it.
+for module in /usr/local/lib/redis/modules/*.so; do
+  if [ -s "$module" ] && [ -x "$module" ]; then set -- "$@" --loadmodule "$module"; fi
+done
+exec redis-server --port 0 --unixsocket "$work/helper.sock" --dbfilename part.rdb --save '' --busy-reply-threshold 0 "$@"
+}
+
 # start_helper FILE DIRECTORY: loads a snapshot. SAVE replaces the link, so the original stays as it is.
 start_helper() {
   ln -sf "$(realpath "$1")" "$2/part.rdb"
-  redis-server --port 0 --unixsocket "$work/helper.sock" --dir "$2" --dbfilename part.rdb --save '' \
-    --busy-reply-threshold 0 </dev/null >"$work/helper.log" 2>&1 &
+  become_helper --dir "$2" </dev/null >"$work/helper.log" 2>&1 &
   helper_pid=$!
   until helper dbsize </dev/null >/dev/null 2>&1; do
     kill -0 "$helper_pid" 2>/dev/null || refuse "a temporary redis-server could not load $1: $(tail -n 3 "$work/helper.log")"
     sleep 0.2
   done
-}
-
-# spare_memory: prints the bytes that the host has available, or that the container's limit leaves. Unknown prints nothing.
-spare_memory() {
-  {
-    awk '$1 == "MemAvailable:" { printf "%.0f\n", $2 * 1024 }' /proc/meminfo || true
-    awk 'FNR == NR { limit = $1; next } $1 == "anon" && limit != "max" { printf "%.0f\n", limit - $2 }' \
-      /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.stat || true
-    awk 'FNR == NR { limit = $1; next } $1 == "total_rss" { printf "%.0f\n", limit - $2 }' \
-      /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory/memory.stat || true
-  } 2>/dev/null | sort -n | head -n 1
 }
 
 # keep_slots: reads slot numbers, and deletes all other keys from the temporary server.
@@ -181,9 +217,8 @@ extract_slots() {
   while read -r entry; do
     say "$entry" | manifest_value slots | each_slot | sort | comm -12 - "$work/wanted" >"$work/shared"
     [ -s "$work/shared" ] || continue
-    : >"$work/checked"
     verify_entry "$1" "$entry"
-    needed=$(sed -n "s/.*used-mem = '\([0-9]*\)'.*/\1/p" "$work/checked" | head -n 1)
+    needed=$(saved_memory)
     spare=$(spare_memory)
     if [ -n "$needed" ] && [ -n "$spare" ] && [ "$needed" -gt "$spare" ]; then
       refuse "loading $file takes $((needed / 1048576)) MiB, and $((spare / 1048576)) MiB are free here." \
@@ -201,7 +236,9 @@ extract_slots() {
 append_part() {
   start_helper "$1" "$2"
   kept=$(keep_slots <"$work/shared") || refuse "cannot filter $1"
-  extracted_memory=$((extracted_memory + $(helper_memory)))
+  used=$(helper_memory)
+  [ -n "$used" ] || refuse "the temporary redis-server has stopped: $(tail -n 3 "$work/helper.log")"
+  extracted_memory=$((extracted_memory + used))
   first_byte=1
   if [ -s "$2/extracted.rdb" ]; then
     first_byte=10

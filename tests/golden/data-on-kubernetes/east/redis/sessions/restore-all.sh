@@ -51,16 +51,63 @@ case $#:${1:-} in
 esac
 set_dir=$1
 
-k() { kubectl --namespace store "$@"; }
+limit=600
+# kubectl_within SECONDS ARGUMENT…: ends kubectl after that time. Its own --request-timeout does not limit `exec`, which hangs if
+# the pod's node loses power, and macOS has no `timeout`. kubectl stays in the foreground, where Ctrl-C reaches it.
+kubectl_within() {
+  kubectl_seconds=$1
+  shift
+  kubectl_began=$(date +%s)
+  kubectl_status=0
+  sh -c '
+    left=$1
+    shift
+    while sleep 1 && kill -0 $$; do
+      left=$((left - 1))
+      [ "$left" -gt 0 ] || kill $$
+    done >/dev/null 2>&1 &
+    exec kubectl "$@"
+  ' sh "$kubectl_seconds" --namespace store "$@" || kubectl_status=$?
+  if [ "$kubectl_status" != 0 ] && [ $(($(date +%s) - kubectl_began)) -ge "$kubectl_seconds" ]; then
+    echo "kubectl $1 has not finished within ${kubectl_seconds}s" >&2
+  fi
+  return "$kubectl_status"
+}
+
+# k ARGUMENT…: a request gets a minute. A command that waits gets $limit seconds more.
+k() {
+  case $1 in
+  apply | delete | rollout | wait) kubectl_within $((60 + limit)) "$@" ;;
+  *) kubectl_within 60 "$@" ;;
+  esac
+}
+
+# is_pod_ready POD: ends the script if the cluster does not say. Callers skip their checks for a pod that is not ready.
+is_pod_ready() {
+  readiness=$(k get pod "$1" --ignore-not-found -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}') ||
+    fail "cannot read the pod $1"
+  [ "$readiness" = True ]
+}
+
+# transfer_seconds PATH: the limit for a program that shows no progress. It allows ten minutes, and then 64 KiB a second.
+transfer_seconds() { du -skL "$1" | awk '{ print 600 + int($1 / 64) }'; }
+
 # stop STATUS MESSAGE
 stop() {
   printf '%s: %s\n' "${0##*/}" "$2" >&2
   exit "$1"
 }
+fail() { stop 1 "$*"; }
 inside() {
   pod=$1-0
   shift
   k exec "$pod" -c redis -- "$@"
+}
+# restore_in NODE ARGUMENT…: restore.sh reads the whole set, and may wait twice.
+restore_in() {
+  pod=$1-0
+  shift
+  kubectl_within $(($(transfer_seconds "$set_dir") + 2 * limit)) exec "$pod" -c redis -- sh /scripts/restore.sh "$@"
 }
 restarts() { k get pod "$1-0" -o 'jsonpath={.status.containerStatuses[?(@.name=="redis")].restartCount}'; }
 copy=/data/restore-all
@@ -96,8 +143,8 @@ trap 'exit 1' HUP INT TERM
 for node in $primaries; do
   echo "checking $node"
   inside "$node" rm -rf "$copy"
-  k cp "$set_dir" "$node-0:$copy" -c redis
-  inside "$node" sh /scripts/restore.sh --dry-run ${over:+"$over"} "$node" "$copy" >/dev/null
+  kubectl_within "$(transfer_seconds "$set_dir")" cp "$set_dir" "$node-0:$copy" -c redis
+  restore_in "$node" --dry-run ${over:+"$over"} "$node" "$copy" >/dev/null
 done
 would "restore $set_dir into these nodes, and restart each"
 
@@ -107,17 +154,21 @@ for node in $primaries; do
   before=$(restarts "$node")
   # On success this command is killed, because its container restarts.
   status=0
-  said=$(inside "$node" sh /scripts/restore.sh ${over:+"$over"} "$node" "$copy" 2>&1) || status=$?
+  said=$(restore_in "$node" ${over:+"$over"} "$node" "$copy" 2>&1) || status=$?
   case $status in 1 | 2 | 3) stop 1 "$node was not restored: $said" ;; esac
 
-  deadline=$(($(date +%s) + 600))
-  until [ "$(restarts "$node")" != "$before" ] && inside "$node" sh /scripts/probe.sh live 2>/dev/null; do
-    if [ "$(date +%s)" -ge "$deadline" ] || [ "$(restarts "$node")" -gt $((before + 2)) ]; then
+  echo "waiting until $node has restarted"
+  deadline=$(($(date +%s) + limit))
+  while :; do
+    # A query that fails shows no restart.
+    count=$(restarts "$node") || count=$before
+    if [ "$count" != "$before" ] && inside "$node" sh /scripts/probe.sh live 2>/dev/null; then break; fi
+    if [ "$(date +%s)" -ge "$deadline" ] || [ "$count" -gt $((before + 2)) ]; then
       k logs "$node-0" -c redis --tail=5 >&2 || true
       stop 1 "$node has not restarted, and its replicas may not take over: $said"
     fi
     sleep 2
   done
-  inside "$node" sh /scripts/restore.sh --finish "$node" "$copy"
+  restore_in "$node" --finish "$node" "$copy"
 done
 echo 'done: every primary has the keys of the backup'

@@ -62,7 +62,8 @@ refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 
 # ask COMMAND: HAProxy's answer.
 if command -v socat >/dev/null; then
-    ask() { printf '%s\n' "$1" | socat -t 10 - "UNIX-CONNECT:$socket"; }
+    # socat also succeeds when its time is up, but every answer has at least an empty line.
+    ask() { printf '%s\n' "$1" | socat -t 10 - "UNIX-CONNECT:$socket" | grep ''; }
 elif command -v python3 >/dev/null; then
     ask() {
         python3 -c 'import socket, sys

@@ -48,8 +48,15 @@ database=ledger
 keep='postgres replicator rewinder monitor'
 
 refuse() { printf 'login.sh: refused: %s\n' "$*" >&2; exit 3; }
+# A frozen server accepts a connection and never answers. This limits the login of psql, pg_dump and pgBackRest.
+export PGCONNECT_TIMEOUT=30
+# briefly COMMAND...: for a call that a working server answers at once. With --foreground, Ctrl-C still reaches it.
+# shellcheck disable=SC2317  # not every script has such a call
+briefly() { timeout --foreground --verbose 120 "$@"; }
+# A statement that waits for a lock would outlast psql.
+export PGOPTIONS='-c lock_timeout=60s'
 ask() {
-    "$psql" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --host=/run/postgresql --port=5432 \
+    briefly "$psql" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --host=/run/postgresql --port=5432 \
         --username=postgres --set=role="${role:-}" --set=database="$database" --dbname="$database" "$@"
 }
 
@@ -65,7 +72,8 @@ case $action in
     *) misused "expected set, add, end or list" ;;
 esac
 export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment}
-[ "$(ask --command='SELECT pg_is_in_recovery()')" = f ] || refuse "this member is not the primary"
+is_standby=$(ask --command='SELECT pg_is_in_recovery()') || refuse "PostgreSQL does not answer here"
+[ "$is_standby" = f ] || refuse "this member is not the primary"
 
 # Reads the first line of standard input into an environment variable for psql.
 password() {

@@ -139,7 +139,7 @@ postgresql:
     archive_command: 'pgbackrest --config=/etc/patroni/pgbackrest.conf --stanza=main archive-push "%p"'
   recovery_conf:
     # WAL that the primary no longer has comes from the archive.
-    restore_command: 'pgbackrest --config=/etc/patroni/pgbackrest.conf --stanza=main archive-get %f "%p"'
+    restore_command: 'if test -x /etc/patroni/fetch-wal.sh; then /etc/patroni/fetch-wal.sh %f "%p" pgbackrest --config=/etc/patroni/pgbackrest.conf --stanza=main archive-get; else pgbackrest --config=/etc/patroni/pgbackrest.conf --stanza=main archive-get %f "%p"; fi'
   # Restore a new replica from the backup, to keep load off the primary. If there is no backup, use basebackup.
   create_replica_methods:
     - pgbackrest

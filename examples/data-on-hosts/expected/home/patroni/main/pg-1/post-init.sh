@@ -40,6 +40,12 @@ would() {
 [ $# -eq 1 ] || misused 'expected one connection string'
 case $1 in -*) misused "unknown argument $1" ;; esac
 
+# A frozen server accepts a connection and never answers. This limits the login of psql, pg_dump and pgBackRest.
+export PGCONNECT_TIMEOUT=30
+# briefly COMMAND...: for a call that a working server answers at once. With --foreground, Ctrl-C still reaches it.
+# shellcheck disable=SC2317  # not every script has such a call
+briefly() { timeout --foreground --verbose 120 "$@"; }
+
 psql=/usr/lib/postgresql/16/bin/psql
 : "${HAGEN_APPLICATION_PASSWORD:?is missing in the environment file}"
 : "${DATA_SOURCE_PASS:?is missing in the environment file}"

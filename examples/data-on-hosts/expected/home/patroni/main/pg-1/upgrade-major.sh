@@ -43,7 +43,15 @@ say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 
-ctl() { patronictl -c "$configuration" "$@"; }
+# A frozen server accepts a connection and never answers. This limits the login of psql, pg_dump and pgBackRest.
+export PGCONNECT_TIMEOUT=30
+# briefly COMMAND...: for a call that a working server answers at once. With --foreground, Ctrl-C still reaches it.
+# shellcheck disable=SC2317  # not every script has such a call
+briefly() { timeout --foreground --verbose 120 "$@"; }
+
+# ctl_limit VERB: the seconds that patronictl gets. A restart includes a checkpoint, and goes on without patronictl.
+ctl_limit() { if [ "$1" = restart ]; then echo 3600; else echo 120; fi; }
+ctl() { timeout --foreground --verbose "$(ctl_limit "$1")" patronictl -c "$configuration" "$@"; }
 
 # These requests only check who is running. They skip certificate checks, so that an expired one does not hide a member.
 # rest URL: the HTTP status, or 000 if there is none.
@@ -51,12 +59,14 @@ rest() {
     curl --silent --output /dev/null --max-time 5 --write-out '%{http_code}' --insecure "$1" || true
 }
 
-# answers URL: succeeds unless the name does not resolve, the connection is refused, or the request times out.
+# answers URL: succeeds unless the name does not resolve, or the connection is refused or times out.
 answers() {
-    local code=0
-    curl --silent --output /dev/null --max-time 5 --insecure "$1" || code=$?
+    local connections code=0
+    connections=$(curl --silent --output /dev/null --max-time 5 --write-out '%{num_connects}' --insecure "$1") || code=$?
     case $code in
-        6 | 7 | 28) return 1 ;;
+        6 | 7) return 1 ;;
+        # A frozen Patroni accepts the connection, and may go on at any time.
+        28) [ "${connections:-0}" != 0 ] ;;
         *) return 0 ;;
     esac
 }
@@ -114,8 +124,7 @@ aside() {
 forget_cluster() {
     local left
     printf '%s\nYes I am aware\n' "$scope" | ctl remove "$scope" >/dev/null 2>&1 || true
-    ctl list >/dev/null || fail 'the consensus store does not answer any more: the keys of the cluster may still exist'
-    left=$(ctl show-config "$scope" 2>/dev/null) || true
+    left=$(ctl show-config "$scope") || fail 'the consensus store does not answer any more: the keys of the cluster may still exist'
     case $left in
         '' | null | '{}') say "the consensus store has forgotten $scope" ;;
         *) fail "patronictl remove did not remove $scope" ;;
@@ -227,9 +236,10 @@ finish() {
     # No standby exists yet that could confirm a commit.
     export PGOPTIONS='-c synchronous_commit=local'
     if "$dry"; then say 'would upgrade the stanza, update the extensions and analyze all databases'; return 0; fi
+    say 'waiting until this member is the running leader'
     # Patroni calls a standby the primary before its promotion has ended.
     until [ "$(rest "$own_rest/primary")" = 200 ] &&
-        [ "$("$bin/psql" -XAt --dbname=postgres --command='SELECT pg_is_in_recovery()' 2>/dev/null)" = f ]; do
+        [ "$(briefly "$bin/psql" -XAt --dbname=postgres --command='SELECT pg_is_in_recovery()' 2>/dev/null)" = f ]; do
         [ "$SECONDS" -lt "$deadline" ] || refuse 'this member is not the running leader: see the journal of Patroni'
         sleep 1
     done

@@ -65,6 +65,11 @@ esac
 
 # The password for the socket connection. Pass it in the environment, never on a command line.
 export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment file}
+# A frozen server accepts a connection and never answers. This limits the login of psql, pg_dump and pgBackRest.
+export PGCONNECT_TIMEOUT=30
+# briefly COMMAND...: for a call that a working server answers at once. With --foreground, Ctrl-C still reaches it.
+# shellcheck disable=SC2317  # not every script has such a call
+briefly() { timeout --foreground --verbose 120 "$@"; }
 
 would "create the stanza $stanza where it is missing" "take a backup of type $type into each of these repositories: ${repositories[*]}" \
     'let pgBackRest delete the backups that are older than the retention'
@@ -106,7 +111,7 @@ standby() {
 # List the streaming standbys, asynchronous ones first. Skip standbys of other regions.
 step='asking which standbys stream'
 sources=()
-streaming=$(/usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align \
+streaming=$(briefly /usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align \
     --command="SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY sync_state <> 'async', application_name") || streaming=
 for name in $streaming; do
     if standby "$name"; then sources+=("$name"); fi
@@ -136,6 +141,7 @@ for repository in "${repositories[@]}"; do
                 echo "repository $repository: a backup runs already, this one is not needed"
                 continue 3
             fi
+            echo "repository $repository: waiting for the backup that holds the lock"
             sleep 60
         done
         if [ "$code" = 0 ]; then

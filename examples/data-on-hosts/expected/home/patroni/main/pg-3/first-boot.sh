@@ -178,9 +178,11 @@ if [ ! -f "$data/postmaster.pid" ] && (exec 3<>/dev/tcp/10.0.3.11/5432) 2>/dev/n
 fi
 
 [ -r /etc/patroni/etcd.yml ] || complain 'not copied:' /etc/patroni/etcd.yml
+[ -r /etc/patroni/rejoin-etcd.sh ] || complain 'not copied:' /etc/patroni/rejoin-etcd.sh
 [ -r /etc/patroni/patroni.yml ] || complain 'not copied:' /etc/patroni/patroni.yml
 [ -r /etc/patroni/post-init.sh ] || complain 'not copied:' /etc/patroni/post-init.sh
 [ -r /etc/patroni/pgbackrest.conf ] || complain 'not copied:' /etc/patroni/pgbackrest.conf
+[ -r /etc/patroni/fetch-wal.sh ] || complain 'not copied:' /etc/patroni/fetch-wal.sh
 [ -r /etc/patroni/backup.sh ] || complain 'not copied:' /etc/patroni/backup.sh
 [ -r /etc/patroni/backup-server.sh ] || complain 'not copied:' /etc/patroni/backup-server.sh
 [ -r /etc/patroni/recover.sh ] || complain 'not copied:' /etc/patroni/recover.sh

@@ -52,7 +52,15 @@ say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 
-ctl() { patronictl -c "$configuration" "$@"; }
+# A frozen server accepts a connection and never answers. This limits the login of psql, pg_dump and pgBackRest.
+export PGCONNECT_TIMEOUT=30
+# briefly COMMAND...: for a call that a working server answers at once. With --foreground, Ctrl-C still reaches it.
+# shellcheck disable=SC2317  # not every script has such a call
+briefly() { timeout --foreground --verbose 120 "$@"; }
+
+# ctl_limit VERB: the seconds that patronictl gets. A restart includes a checkpoint, and goes on without patronictl.
+ctl_limit() { if [ "$1" = restart ]; then echo 3600; else echo 120; fi; }
+ctl() { timeout --foreground --verbose "$(ctl_limit "$1")" patronictl -c "$configuration" "$@"; }
 
 # These requests only check who is running. They skip certificate checks, so that an expired one does not hide a member.
 # rest URL: the HTTP status, or 000 if there is none.
@@ -60,12 +68,14 @@ rest() {
     curl --silent --output /dev/null --max-time 5 --write-out '%{http_code}' --insecure "$1" || true
 }
 
-# answers URL: succeeds unless the name does not resolve, the connection is refused, or the request times out.
+# answers URL: succeeds unless the name does not resolve, or the connection is refused or times out.
 answers() {
-    local code=0
-    curl --silent --output /dev/null --max-time 5 --insecure "$1" || code=$?
+    local connections code=0
+    connections=$(curl --silent --output /dev/null --max-time 5 --write-out '%{num_connects}' --insecure "$1") || code=$?
     case $code in
-        6 | 7 | 28) return 1 ;;
+        6 | 7) return 1 ;;
+        # A frozen Patroni accepts the connection, and may go on at any time.
+        28) [ "${connections:-0}" != 0 ] ;;
         *) return 0 ;;
     esac
 }
@@ -123,8 +133,7 @@ aside() {
 forget_cluster() {
     local left
     printf '%s\nYes I am aware\n' "$scope" | ctl remove "$scope" >/dev/null 2>&1 || true
-    ctl list >/dev/null || fail 'the consensus store does not answer any more: the keys of the cluster may still exist'
-    left=$(ctl show-config "$scope" 2>/dev/null) || true
+    left=$(ctl show-config "$scope") || fail 'the consensus store does not answer any more: the keys of the cluster may still exist'
     case $left in
         '' | null | '{}') say "the consensus store has forgotten $scope" ;;
         *) fail "patronictl remove did not remove $scope" ;;
@@ -307,7 +316,7 @@ backrest() { "${pgbackrest[@]}" "$@"; }
 moment() { date --date="$1" +%s; }
 export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment file}
 
-ask() { "$bin/psql" --no-psqlrc --host="$1" --port="$port" --username="$user" --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$2"; }
+ask() { briefly "$bin/psql" --no-psqlrc --host="$1" --port="$port" --username="$user" --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$2"; }
 
 # PostgreSQL recognises a target time only by a later commit, and archives a WAL file only when it is full or archive_timeout ends.
 # archive_now WHERE: commits an empty transaction on the primary, closes its WAL file, and waits until the archive has that file.
@@ -349,7 +358,7 @@ raise_copy_limits() {
 # replay_copy BIN DATA LOG OPTIONS CLIENT...: starts a restored copy, and waits for its replay. CLIENT runs the query that follows it.
 # Sets `state` to "target" or "end". Fails if the server stops before that.
 replay_copy() {
-    local name options
+    local name options reported=$SECONDS
     local query="SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'end' WHEN pg_is_wal_replay_paused() THEN 'target' END"
     state=
     while raise_copy_limits "$1" "$2"; do
@@ -361,6 +370,10 @@ replay_copy() {
         "$1/pg_ctl" --pgdata="$2" --wait --timeout=86400 --log="$3" --options="$options" start || continue
         until state=$("${@:5}" "$query") && [ -n "$state" ]; do
             "$1/pg_ctl" --pgdata="$2" status >/dev/null || break
+            if [ $((SECONDS - reported)) -ge 60 ]; then
+                echo "waiting for the replay of the WAL; its log is $3"
+                reported=$SECONDS
+            fi
             sleep 1
         done
     done
@@ -482,7 +495,7 @@ replace() {
     grep -q '^  method: pgbackrest$' "$temporary" || fail "$configuration has no bootstrap.method"
     # Preserve the dynamic configuration, because a new cluster has only the settings from patroni.yml.
     # (If an earlier run stopped after this point, the store is empty: use the copy that it saved.)
-    ctl show-config "$scope" > "$saved.new" 2>/dev/null || true
+    ctl show-config "$scope" > "$saved.new" || fail 'the dynamic configuration cannot be read, so the data stays as it is'
     case $(cat -- "$saved.new") in
         '' | null | '{}') rm -f -- "$saved.new" ;;
         *) mv -- "$saved.new" "$saved" ;;

@@ -205,6 +205,12 @@ room "${data%/*}"
 
 # --- The restore drill
 
+# A frozen server accepts a connection and never answers. This limits the login of psql, pg_dump and pgBackRest.
+export PGCONNECT_TIMEOUT=30
+# briefly COMMAND...: for a call that a working server answers at once. With --foreground, Ctrl-C still reaches it.
+# shellcheck disable=SC2317  # not every script has such a call
+briefly() { timeout --foreground --verbose 120 "$@"; }
+
 # draw: picks a random moment between the oldest usable backup and now, and chooses the backup for it. To repeat a drill, set
 # HAGEN_MOMENT to the time that it printed.
 draw() {
@@ -288,6 +294,7 @@ for repository in "${repositories[@]}"; do
     started=$SECONDS
     restore
     restored=$((SECONDS - started))
+    say "repository $repository: waiting for the replay of the WAL"
     replay
     replayed=$((SECONDS - started))
     longest=$((replayed > longest ? replayed : longest))

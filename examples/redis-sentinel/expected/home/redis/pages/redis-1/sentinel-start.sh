@@ -75,28 +75,33 @@ ask() {
   shift 2
   timeout 3 redis-cli -h "$at" -p "$number" --user sentinel --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null 2>/dev/null | tr -d '\r'
 }
-# Prints the view of each other sentinel: epoch host port, then that sentinel's address.
+# Prints the view of each other sentinel: epoch host port, then that sentinel's address. One that knows replicas counts half an
+# epoch more than a new one, which only repeats the blueprint.
 asked() {
   while read -r host port; do
     ask "$host" "$port" sentinel master "$store" | awk -v from="$host $port" '
       NR % 2 { key = $0; next } { value[key] = $0 }
-      END { if (value["ip"] != "") print value["config-epoch"] + 0, value["ip"], value["port"], from }'
+      END { if (value["ip"] != "") print value["config-epoch"] (value["num-slaves"] > 0 ? ".5" : ""), value["ip"], value["port"], from }'
   done <<SENTINELS
 10.0.2.41 26379
 10.0.3.41 26379
 SENTINELS
 }
-if [ -z "$monitor" ]; then
+# has_history: succeeds if the saved state has a replica or a failover. Otherwise its primary may be a guess of an earlier start.
+has_history() { printf '%s\n' "$kept" | awk '$2 == "known-replica" || $2 == "config-epoch" && $4 > 0 { seen = 1 } END { exit !seen }'; }
+if ! has_history; then
   REDISCLI_AUTH=$(cat /etc/redis/sentinel-password)
   export REDISCLI_AUTH
-  monitor='10.0.1.41 6379'
   said=$(asked | sort -n | tail -n 1)
+  # Another guess is no reason to give up the saved primary.
+  if [ -n "$monitor" ] && [ "${said%% *}" = 0 ]; then said=; fi
+  [ -n "$monitor" ] || monitor='10.0.1.41 6379'
   if [ -n "$said" ]; then
     read -r _ host port from number <<SAID
 $said
 SAID
     monitor="$host $port"
-    kept=$(ask "$from" "$number" sentinel replicas "$store" | awk -v store="$store" '
+    kept=$(printf '%s\n' "$kept" && ask "$from" "$number" sentinel replicas "$store" | awk -v store="$store" '
       NR % 2 { key = $0; next } key == "ip" { ip = $0 } key == "port" { print "sentinel known-replica", store, ip, $0 }')
   fi
   unset REDISCLI_AUTH
