@@ -63,8 +63,8 @@ pub(super) fn backup_pod(site: &RedisSite<'_>, run: &RedisJobSpec<'_>, upload_im
         Some(image) => (job_pod_with_upload(site, run, image), "initContainers"),
         None => (job_pod(site, run), "containers"),
     };
-    // The check of a snapshot loads one key at a time, and a queue can be all of `memory`. The request stays low, because
-    // the script gives the check only a part of what the limit and the node have free.
+    // The check of a snapshot loads one key at a time, and a queue can be all of `memory`. The request stays low,
+    // because the script gives the check only a part of what the limit and the node have free.
     let limit = JOB_MEBIBYTES + 2 * site.redis.spec.memory.mebibytes();
     pod[takes_snapshots][0]["resources"]["limits"]["memory"] = json!(format!("{limit}Mi"));
     pod

@@ -68,7 +68,8 @@ fn find_unbounded_manual_steps(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             findings.push(missing(
                 "the time to decide on a region failover is not set",
                 path!["operations", "decision", "regionFailover"],
-                "add `operations: {decision: {regionFailover: 10m}}` at the top level, with the time measured in a drill",
+                "add `operations: {decision: {regionFailover: 10m}}` at the top level, with the time measured in a \
+                 drill",
             ));
         }
         let first = operations.escalation.first();
