@@ -5,7 +5,7 @@ import time
 import nodes_api
 import nodes_faults
 from derived import Scenario, Stall
-from nodes_system import PATIENCE, Writer, expect
+from nodes_system import PATIENCE, Writer, expect, is_ready
 from postgres import ok, wait
 
 # lab/real-nodes/cluster gives the store this address.
@@ -48,6 +48,8 @@ def cut_power_of_leader(system, writer):
     system.kubectl("delete", "pod", f"client-{lost}", "--ignore-not-found", "--wait=false")
     with failing_store(system, "drop"), assessed_outage(system, writer, "zone-loss"):
         nodes_api.cut_power(lost)
+    # Until then, the lost pods still count as ready.
+    wait(f"Kubernetes notices the loss of {lost}", PATIENCE, lambda: not is_ready(nodes_api.call("GET", f"/api/v1/nodes/{lost}")))
     nodes_api.boot(lost)
     system.wait_until_ready()
 
@@ -59,6 +61,9 @@ def trial(system):
     nodes_faults.run_job(system, "postgres-main-full")
     drain_leader(system, writer)
     cut_power_of_leader(system, writer)
+    leader = system.leader()["metadata"]["name"]
+    streaming = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"
+    wait("both standbys stream", PATIENCE, lambda: system.sql(streaming, leader) == "2")
     writer.expect_no_loss()
     nodes_faults.run_job(system, "postgres-main-full")
     ok("the cluster is whole, and backs up again")
