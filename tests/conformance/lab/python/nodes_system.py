@@ -94,6 +94,11 @@ class System:
         nodes_secrets.create(self.region)
         return self.kubectl("apply", *self.apply_options, "--kustomize", self.region / "kubernetes", status=status)
 
+    def accept_data_loss(self):
+        """`render` must refuse the edit until the user accepts that it can lose data."""
+        expect("can lose data" in self.hagen("render", "-o", "out", "--quiet", status=2), "`render` refuses the edit")
+        self.hagen("render", "-o", "out", "--quiet", "--accept-data-loss")
+
     def deploy(self):
         self.apply()
         self.wait_until_ready(startup=True)

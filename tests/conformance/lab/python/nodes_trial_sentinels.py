@@ -27,6 +27,8 @@ def trial(system):
 
     # The API server refuses the StatefulSets for their larger volumes.
     edit(system, "{replicasPerShard: 2, layout: null, persistence: null, memory: 300Mi, storage: {size: 3Gi}}")
+    # The edit turns the append-only file on. A node that restarts before roll.sh would start empty.
+    system.accept_data_loss()
     system.apply(status=1)
     await_jobs(system)
     saved = writer.acknowledged()

@@ -10,7 +10,7 @@ from postgres import say, wait
 
 CACHE = """
 redis:
-  cache: {topology: standalone, image: "registry.example.com/redis:8.0", memory: 32Mi, resources: {cpu: 10m}}
+  cache: {topology: standalone, use: cache, image: "registry.example.com/redis:8.0", memory: 32Mi, resources: {cpu: 10m}}
 services: {api: {replicas: {min: 1}, needs: {redis.cache: {timeout: 1s}}}}
 """
 
@@ -97,6 +97,7 @@ def trial(system):
     # The API server refuses the StatefulSet for its larger volume.
     system.edit("regions: {home: {zones: [zone-c, zone-a, zone-b]}}")
     edit(system, "{memory: 72Mi, storage: {size: 3Gi}, persistence: {appendFsync: never}}")
+    system.accept_data_loss()
     system.apply(status=1)
     roll(system, writer, nodes=1)
 
