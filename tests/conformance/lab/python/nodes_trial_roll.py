@@ -139,11 +139,18 @@ def make_synchronous(system, pod):
     wait(f"{pod} is the synchronous standby", PATIENCE, lambda: roles(system)[pod] == "Sync Standby")
 
 
+def switch_over(system, pod):
+    """patronictl exits with 0 even if Patroni refuses, so only its text tells."""
+    said = patronictl(system, "switchover", f"--candidate={pod}", "--force")
+    say(said)
+    return "failed, details" not in said
+
+
 def removed_leader_and_standby(system):
     apply(system, "members: 4")
     system.wait_until_ready()
     make_synchronous(system, "postgres-main-3")
-    patronictl(system, "switchover", "--candidate=postgres-main-3", "--force")
+    wait("Patroni accepts the switchover", PATIENCE, lambda: switch_over(system, "postgres-main-3"))
     wait("the last member leads", PATIENCE, lambda: roles(system)["postgres-main-3"] == "Leader")
     make_synchronous(system, "postgres-main-2")
     streams = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"
