@@ -123,6 +123,15 @@ fn all_scripts() -> BTreeMap<String, String> {
     all
 }
 
+/// A sample of `scripts` in which no file name is missing, so that a new script is tried without the full sweep.
+fn sample_with_every_name(scripts: BTreeMap<String, String>) -> BTreeMap<String, String> {
+    let mut names = BTreeSet::new();
+    let mut chosen = scripts.clone();
+    chosen.retain(|_, path| names.insert(path.rsplit('/').next().unwrap().to_owned()));
+    chosen.extend(sample(scripts, 8));
+    chosen
+}
+
 /// The file names of the scripts that only read, and therefore need no dry run.
 const CHANGE_NOTHING: [&str; 1] = ["router-check.sh"];
 
@@ -130,7 +139,7 @@ const CHANGE_NOTHING: [&str; 1] = ["router-check.sh"];
 fn every_script_explains_itself_and_refuses_what_it_does_not_know_before_it_does_anything() {
     let scripts = all_scripts();
     assert!(scripts.len() > 100, "{}", scripts.len());
-    let scripts = BTreeMap::from_iter(sample(scripts, 8));
+    let scripts = sample_with_every_name(scripts);
     let scratch = tempfile::tempdir().unwrap();
     let [programs, home, calls] = ["programs", "home", "calls"].map(|name| scratch.path().join(name));
     std::fs::create_dir(&programs).unwrap();

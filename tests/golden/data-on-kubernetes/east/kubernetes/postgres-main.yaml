@@ -526,13 +526,46 @@ data:
     #!/bin/sh
     # The restore_command of a standby. It keeps a promotion from waiting for an archive that does not answer.
     #
-    #     fetch-wal.sh NAME DESTINATION COMMAND...
+    #   fetch-wal.sh NAME DESTINATION COMMAND...   runs COMMAND... NAME PATH to get the WAL segment or timeline history NAME
+    #   --dry-run                                  says whether it would wait for the file, and changes nothing
     #
     # PostgreSQL asks the archive about five times before it takes writes, and pgBackRest retries for minutes each time (F-RC-10).
     # A standby that has streamed does not need those files, so it waits only briefly. The fetch goes on in the background, and
     # a later call delivers its file: a standby asks again every few seconds.
     # A server that is replaying the archive always waits, because it would take a missing file for the end of the WAL (F-PG-22).
     set -eu
+
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    # would STEP…: a dry run prints the steps and ends here. A real run goes on.
+    would() {
+        [ "$dry_run" = yes ] || return 0
+        printf 'would %s\n' "$@"
+        echo 'dry run: nothing was changed'
+        exit 0
+    }
+
+    [ $# -ge 3 ] || misused 'expected the name of a WAL file, its destination and a command'
     name=$1 destination=$2
     shift 2
 
@@ -543,7 +576,8 @@ data:
     segments='????????????????????????'
     case $name in
         *.history) kind=history other_kind=segment ;;
-        *) kind=segment other_kind=history ;;
+        ????????????????????????) kind=segment other_kind=history ;;
+        *) misused "$name is neither a WAL segment nor a timeline history" ;;
     esac
 
     # Succeeds if the newest WAL did not come from the archive, or if the archive had no more.
@@ -582,7 +616,11 @@ data:
         { "$@" "$name" "$fetched/$kind.partial" 9>&- && mv "$fetched/$kind.partial" "$fetched/$name"; } &
     ) 9>>"$fetched/$kind.lock"
 
-    has_streamed || fetch_patiently "$@"
+    if ! has_streamed; then
+        would "fetch $name, and wait until the archive answers"
+        fetch_patiently "$@"
+    fi
+    would "fetch $name in the background, and wait 2 s for it"
 
     # Status 1 means that there is no such file yet. PostgreSQL then streams, or ends its promotion.
     if deliver; then exit 0; fi
