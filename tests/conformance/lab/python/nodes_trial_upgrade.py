@@ -9,6 +9,17 @@ from nodes_system import ROOT, SERVER_SIDE, System, Writer, expect
 from postgres import ok
 
 SAMPLE = ROOT / "tests/released/systems/0.6.0.tar.xz"
+# docs/upgrade.md announces both kinds of change that the user must review.
+REVIEWED = (
+    # The service no longer admits the namespace `monitoring`, and only the user knows that nothing there calls it.
+    "NetworkPolicy shop/api",
+    # These contain scripts that have changed since 0.6.0.
+    "ConfigMap shop/postgres-ledger-config",
+    "ConfigMap shop/redis-sessions-0",
+    "ConfigMap shop/redis-sessions-1",
+    "ConfigMap shop/redis-sessions-2",
+    "ConfigMap shop/redis-sessions-scripts",
+)
 
 
 def deploy_sample(system: System) -> None:
@@ -37,8 +48,7 @@ def trial(system: System) -> None:
 
     expect("hagen upgrade" in system.hagen("render", "-o", "out", status=1), "`render` asks for the upgrade")
     system.hagen("upgrade")
-    # The service no longer admits the namespace `monitoring`, and only the user knows that nothing there calls it.
-    system.hagen("diff", "--live", "--max-risk", "failover", "--accept-unrated", "NetworkPolicy shop/api")
+    system.hagen("diff", "--live", "--max-risk", "failover", *(f"--accept-unrated={name}" for name in REVIEWED))
     system.apply()
     system.run(system.region / "patroni/ledger/roll.sh")
     system.run(system.region / "redis/sessions/roll.sh")
