@@ -35,7 +35,7 @@ def import_namespace(system):
 def accept_proposal(system):
     proposal = yaml.safe_load((system.directory / "blueprint.migration.yaml").read_text())
     del proposal["kind"]
-    proposal["backup"]["databases"].update(bucket="shop-backups", region="us-east-1", endpoint="s3.example.com")
+    proposal["backup"]["databases"].update(bucket="shop-backups", region="us-east-1", endpoint="s3.example.com", encryption="none")
     proposal["services"]["api"]["kubernetes"]["keep"].remove("network")
     system.edit(yaml.safe_dump(proposal))
 

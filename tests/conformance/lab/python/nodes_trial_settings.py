@@ -55,6 +55,7 @@ def upgrade(system: System) -> None:
 
 def there_and_back(system: System) -> None:
     edit(system, "replication: asynchronous, parameters: {work_mem: 32MB, temp_buffers: null}")
+    system.accept_data_loss()
     system.apply()
     await_value(system, "work_mem", "32MB")
     await_value(system, "temp_buffers", "8MB")
