@@ -237,7 +237,9 @@ impl<'a> SiteDatabase<'a> {
         Some(
             command
                 .into_check(Expect::PrintsNot(old.clone()), format!("no member has {old} any more"))
-                .check_once(),
+                .check_once()
+                // A member on a lost node never answers, and the first backup must not wait for it for ever.
+                .overrulable(),
         )
     }
 

@@ -7,7 +7,7 @@ pub(crate) use super::judge::CheckResult;
 use anyhow::anyhow;
 
 use super::host::Host;
-use super::judge::{NO_POD, evaluate_output, failure_reason, is_silence, shows_no_server};
+use super::judge::{NO_POD, evaluate_output, failure_reason, is_silence, join_answers, shows_no_server};
 use super::own_output::quote_output;
 use crate::diff::Masks;
 use crate::env::process::{ProcessExit, ProcessOutput};
@@ -117,8 +117,8 @@ impl CommandExecutor {
 
     /// Runs a command in `call.pods`, which must not be empty.
     ///
-    /// Any pod may be down, so one success is enough. The result joins the output of the pods that succeeded, and the
-    /// errors of the others. If all pods fail, it is the failure of the first pod that may run a server.
+    /// Any pod may be down, so one success is enough. The result joins the output of the pods that succeeded, and names
+    /// those that could not be asked. If all pods fail, it is the failure of the first pod that may run a server.
     fn run_in_pods(&self, call: &CommandCall) -> ProcessOutput {
         let runs_in_every_pod = call.name.is_some();
         let mut outputs = if runs_in_every_pod {
@@ -130,13 +130,7 @@ impl CommandExecutor {
             let telling = outputs.iter().position(|output| !shows_no_server(output));
             return outputs.swap_remove(telling.unwrap_or(0));
         }
-
-        let (successes, failures): (Vec<_>, Vec<_>) = outputs.iter().partition(|output| output.is_ok());
-        ProcessOutput {
-            exit: ProcessExit::Status(0),
-            stdout: successes.iter().map(|output| output.stdout.as_str()).collect(),
-            stderr: failures.iter().map(|output| output.stderr.as_str()).collect(),
-        }
+        join_answers(&call.pods, &outputs)
     }
 
     /// Tries the pods in order until one succeeds, and returns the output of each attempt.

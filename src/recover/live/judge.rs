@@ -123,18 +123,50 @@ pub(super) fn shows_no_server(ran: &ProcessOutput) -> bool {
     matches!(ran.exit, ProcessExit::Status(_)) && PATTERNS.iter().any(|pattern| ran.stderr.contains(pattern))
 }
 
-/// Whether a running PostgreSQL has refused a login or a query. One that still starts accepts no writes either.
-fn was_refused_by_server(ran: &ProcessOutput) -> bool {
-    let mut errors = ran
-        .stderr
-        .lines()
-        .filter(|line| line.contains("FATAL:") || line.contains("ERROR:"));
-    errors.any(|line| !line.contains("the database system is"))
+/// Begins each line in which [`join_answers`] names a pod whose state is unknown.
+const UNANSWERED: &str = "cannot ask the pod ";
+
+/// The result of a command that has succeeded in at least one of these pods.
+///
+/// Its stderr names the pods whose failure leaves their state open. A pod without a server is not among them, and
+/// neither is a PostgreSQL that starts or stops, because it serves nobody.
+pub(super) fn join_answers(pods: &[String], outputs: &[ProcessOutput]) -> ProcessOutput {
+    let mut stdout = String::new();
+    let mut unanswered = Vec::new();
+    for (pod, output) in pods.iter().zip(outputs) {
+        if output.is_ok() {
+            stdout.push_str(&output.stdout);
+        } else if !shows_no_server(output) && !output.stderr.contains("the database system is") {
+            unanswered.push(format!("{UNANSWERED}{pod}: {}", failure_reason(output)));
+        }
+    }
+    ProcessOutput {
+        exit: ProcessExit::Status(0),
+        stdout,
+        stderr: unanswered.join("\n"),
+    }
 }
 
-/// Whether a command for several pods was ended at its time limit in one of them.
-fn has_timed_out_in_a_pod(ran: &ProcessOutput) -> bool {
-    ran.stderr.contains("got no answer within")
+fn unanswered_pods(ran: &ProcessOutput) -> Option<String> {
+    let lines: Vec<&str> = ran.stderr.lines().filter(|line| line.starts_with(UNANSWERED)).collect();
+    (!lines.is_empty()).then(|| lines.join("; "))
+}
+
+fn unreadable_members(stdout: &str) -> Option<String> {
+    let read = answers::parse_members(stdout).len();
+    let printed = trimmed_lines(stdout).filter(|line| !line.is_empty()).count();
+    (read == 0 || read < printed).then(|| "the answer of an instance cannot be read".to_owned())
+}
+
+/// Why a successful command cannot show that no instance has some property: the missing one may have it.
+///
+/// The other checks of members name the answers that they need, so that a lost pod does not hold up a promotion.
+fn missing_answer(expect: &Expect, ran: &ProcessOutput) -> Option<String> {
+    match expect {
+        Expect::Members(Members::NoSecondDatabase) => unanswered_pods(ran).or_else(|| unreadable_members(&ran.stdout)),
+        Expect::PrintsNot(_) => unanswered_pods(ran),
+        _ => None,
+    }
 }
 
 /// Whether a server has answered, if only to refuse the request.
@@ -191,19 +223,14 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         return CheckResult::Yes;
     }
 
-    // One instance has answered, but the one that refused or hangs may be the writable one.
-    let is_partial = ran.is_ok() && (was_refused_by_server(ran) || has_timed_out_in_a_pod(ran));
-    if matches!(expect, Expect::Members(Members::NoSecondDatabase)) && is_partial {
-        return match evaluate_success(expect, ran.stdout.trim(), other) {
-            CheckResult::Yes => CheckResult::Unknown(failure_reason(ran)),
-            result @ (CheckResult::No(_) | CheckResult::Unknown(_)) => result,
-        };
+    if !ran.is_ok() {
+        return evaluate_failure(expect, ran, other);
     }
 
-    if ran.is_ok() {
-        evaluate_success(expect, ran.stdout.trim(), other)
-    } else {
-        evaluate_failure(expect, ran, other)
+    // A fault that one instance has shown stands, whatever the others would have said.
+    match evaluate_success(expect, ran.stdout.trim(), other) {
+        CheckResult::Yes => missing_answer(expect, ran).map_or(CheckResult::Yes, CheckResult::Unknown),
+        result @ (CheckResult::No(_) | CheckResult::Unknown(_)) => result,
     }
 }
 
@@ -570,24 +597,60 @@ mod tests {
         assert_eq!(check(&[deployment(1, 0), keda]), fault("has 0 of 1 available pods"));
     }
 
+    const ABSENT: &str = r#"Error from server (NotFound): pods "db-1" not found"#;
+    const FULL: &str = "psql: error: connection to server failed: FATAL:  sorry, too many clients already";
+    const NO_KUBELET: &str = "Error from server: error dialing backend: connect: connection refused";
+
+    fn output(status: i32, stdout: &str, stderr: &str) -> ProcessOutput {
+        ProcessOutput {
+            exit: ProcessExit::Status(status),
+            stdout: stdout.to_owned(),
+            stderr: stderr.to_owned(),
+        }
+    }
+
+    /// The result of a command that prints `stdout` in one pod, and fails with `stderr` in the other.
+    fn partial_output(stdout: &str, stderr: &str) -> ProcessOutput {
+        let pods = ["db-0", "db-1"].map(str::to_owned);
+        join_answers(&pods, &[output(0, stdout, ""), output(1, "", stderr)])
+    }
+
     #[test]
     fn only_an_absent_server_shows_that_there_is_no_second_database() {
         let member = |writes: bool| json!({"writes": writes, "system": "7", "position": 1}).to_string();
-        let passes = |status, stdout: &str, stderr: &str| {
-            let ran = ProcessOutput {
-                exit: ProcessExit::Status(status),
-                stdout: stdout.to_owned(),
-                stderr: stderr.to_owned(),
-            };
-            evaluate_output(&Expect::Members(Members::NoSecondDatabase), &ran, &member(true)) == CheckResult::Yes
-        };
-        let absent = r#"Error from server (NotFound): pods "db-0" not found"#;
-        let full = "psql: error: connection to server failed: FATAL:  sorry, too many clients already";
+        let check =
+            |ran: ProcessOutput| evaluate_output(&Expect::Members(Members::NoSecondDatabase), &ran, &member(true));
+        let is_unknown = |ran: ProcessOutput| matches!(check(ran), CheckResult::Unknown(_));
 
-        assert!(passes(1, "", NO_POD) && passes(1, "", absent) && passes(0, &member(false), absent));
-        assert!(!passes(2, "", full) && !passes(0, &member(false), full));
-        assert!(!passes(127, "", "sh: psql: not found"));
-        assert!(!passes(0, &member(false), "kubectl got no answer within 20 s"));
+        for stderr in [NO_POD, ABSENT] {
+            assert_eq!(check(output(1, "", stderr)), CheckResult::Yes);
+            assert_eq!(check(partial_output(&member(false), stderr)), CheckResult::Yes);
+        }
+        for stderr in [
+            FULL,
+            NO_KUBELET,
+            "sh: psql: not found",
+            "kubectl got no answer within 20 s",
+            "",
+        ] {
+            assert!(is_unknown(output(1, "", stderr)), "{stderr}");
+            assert!(is_unknown(partial_output(&member(false), stderr)), "{stderr}");
+        }
+        assert!(is_unknown(output(0, "", "")));
+        assert!(is_unknown(output(0, &format!("{}\n{{\"writes\":", member(false)), "")));
+        assert!(matches!(check(partial_output(&member(true), FULL)), CheckResult::No(_)));
+    }
+
+    #[test]
+    fn a_pod_that_cannot_be_asked_may_still_have_a_slot() {
+        let slot_is_gone = Expect::PrintsNot("standby_east".to_owned());
+        let check = |stderr: &str| evaluate_output(&slot_is_gone, &partial_output("db_1\n", stderr), "");
+
+        assert_eq!(check(ABSENT), CheckResult::Yes);
+        assert_eq!(
+            check(NO_KUBELET),
+            CheckResult::Unknown(format!("cannot ask the pod db-1: {NO_KUBELET}"))
+        );
     }
 
     #[test]
