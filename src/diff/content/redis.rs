@@ -203,6 +203,10 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             "the datastore gets another identity or topology, and starts without its keys",
         ),
         ["shards", _] | ["shards", _, "first" | "last"] => with_command(moved_slots()),
+        ["shards", _, "primary"] if starts_second_primary(edit) => second_primary(),
+        ["nodes", name, "host"] if declared_primary(edit.new) == Some(*name) && starts_second_primary(edit) => {
+            second_primary()
+        }
         ["shards", _, "primary"] | ["nodes", _, "role"] => with_command(RiskRating::new(
             Risk::Failover,
             "the next failback makes another node the primary",
@@ -223,6 +227,39 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         }
         _ => return None,
     })
+}
+
+/// The name of the primary under Sentinel, where there is one shard.
+fn declared_primary(layout: &Value) -> Option<&str> {
+    layout["shards"]["0"]["primary"].as_str()
+}
+
+/// Whether the declared primary is on a new machine, and no sentinel stays that could tell it of the running primary.
+///
+/// The addresses decide, because a machine keeps its files under another name, and a name may pass to a new machine.
+fn starts_second_primary(edit: &SettingEdit<'_>) -> bool {
+    let Some(primary) = declared_primary(edit.new) else {
+        return false;
+    };
+    let is_new_primary = !machines(&edit.old["nodes"]).contains(&&edit.new["nodes"][primary]["host"]);
+    let old_sentinels = machines(&edit.old["sentinels"]);
+    let new_sentinels = machines(&edit.new["sentinels"]);
+    let keeps_sentinel = new_sentinels.iter().any(|machine| old_sentinels.contains(machine));
+    is_new_primary && !new_sentinels.is_empty() && !keeps_sentinel
+}
+
+/// The addresses of a layout's nodes or sentinels, without their ports.
+fn machines(servers: &Value) -> Vec<&Value> {
+    let servers = servers.as_object().into_iter().flat_map(Map::values);
+    servers.map(|server| &server["host"]).collect()
+}
+
+fn second_primary() -> RiskRating {
+    RiskRating::new(
+        Risk::DataLoss,
+        "the declared primary and all sentinels are new, so that node starts as a second, empty primary",
+    )
+    .by("keep one of the running sentinels, and remove it in a later edit, after reshard.sh")
 }
 
 /// The one command that takes a running Redis from the old roles.json to the new one.
