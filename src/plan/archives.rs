@@ -38,7 +38,7 @@ pub(crate) fn aws_host(service: &str, region: &str) -> String {
 }
 
 /// Whether another vendor serves the S3 API. Private and FIPS endpoints of AWS are S3 itself.
-fn is_third_party(store: &Destination) -> bool {
+pub(super) fn is_third_party(store: &Destination) -> bool {
     let is_aws = |address: &str| {
         let host = endpoint_host(address).to_ascii_lowercase();
         host.trim_end_matches(".cn").ends_with(".amazonaws.com")

@@ -12,11 +12,15 @@
 //! | rclone | `s3` | variables | `env_auth` | `env_auth`; EKS Pod Identity as for `aws` |
 //! | | `gcs` | a file | `env_auth` | `env_auth` |
 //! | | `azure-blob` | a variable | `env_auth` | `env_auth` |
+//!
+//! Without a key, every program gets its login for `s3` from AWS, whatever the `endpoint`. Only `aws` on a host also
+//! reads the keys in the files of its account.
 
-use super::exports;
+use super::{archives, exports};
+use crate::blueprint::cloudnative::ARCHIVE_CREDENTIALS;
 use crate::blueprint::identity::identity_provider;
-use crate::blueprint::raw::{Destination, DestinationKind, Reference, StorePlatform};
-use crate::blueprint::{Blueprint, PostgresRuntime};
+use crate::blueprint::raw::{Destination, DestinationKind, Reference, StorePlatform, endpoint_host};
+use crate::blueprint::{Blueprint, Postgres, PostgresRuntime};
 use crate::document::Path;
 use crate::path;
 
@@ -38,6 +42,10 @@ pub(crate) enum LoginObstacle {
     ForeignIdentity,
     /// pgBackRest asks only the node's metadata service, and reads no federated token.
     NoAzureWorkloadIdentity,
+    /// Another vendor's S3 without a key.
+    NoKeyOutsideAws,
+    /// Barman Cloud takes any other domain than Azure's public one for an emulator, and demands a connection string.
+    NoAzureConnectionString,
 }
 
 /// A backup's use of one destination.
@@ -51,10 +59,33 @@ pub(crate) struct BackupLogin<'a> {
     destination: &'a Destination,
     program: BackupProgram,
     in_pods: bool,
+    /// Whether the program may have a login that the destination does not show.
+    has_own_login: bool,
 }
 
 impl BackupLogin<'_> {
     pub(crate) fn obstacle(&self) -> Option<LoginObstacle> {
+        self.credential_obstacle().or_else(|| self.endpoint_obstacle())
+    }
+
+    fn endpoint_obstacle(&self) -> Option<LoginObstacle> {
+        let destination = self.destination;
+        let endpoint = destination.endpoint.as_ref().filter(|_| !self.has_own_login)?;
+        let host = endpoint_host(endpoint.as_str()).to_ascii_lowercase();
+        match (self.program, destination.kind) {
+            (_, DestinationKind::S3) => {
+                // The sovereign clouds of AWS have other top-level domains.
+                let is_outside_aws = archives::is_third_party(destination) && !host.contains(".amazonaws.");
+                (is_outside_aws && destination.access_key.is_none()).then_some(LoginObstacle::NoKeyOutsideAws)
+            }
+            (BackupProgram::BarmanCloud, DestinationKind::AzureBlob) => {
+                (!host.ends_with("blob.core.windows.net")).then_some(LoginObstacle::NoAzureConnectionString)
+            }
+            _ => None,
+        }
+    }
+
+    fn credential_obstacle(&self) -> Option<LoginObstacle> {
         let destination = self.destination;
         // A key takes precedence over an identity.
         if destination.access_key.is_some() {
@@ -89,6 +120,7 @@ pub(crate) fn backup_logins(blueprint: &Blueprint) -> Vec<BackupLogin<'_>> {
             item: &cluster.name,
             program,
             in_pods: cluster.on_kubernetes(),
+            has_own_login: has_own_archive_login(blueprint, cluster),
         };
         logins.extend(job.logins(blueprint, &backup.to));
     }
@@ -104,6 +136,7 @@ pub(crate) fn backup_logins(blueprint: &Blueprint) -> Vec<BackupLogin<'_>> {
             item: &store.name,
             program: BackupProgram::Script,
             in_pods: !on_hosts,
+            has_own_login: on_hosts,
         };
         logins.extend(job.logins(blueprint, &backup.to));
     }
@@ -115,11 +148,21 @@ pub(crate) fn backup_logins(blueprint: &Blueprint) -> Vec<BackupLogin<'_>> {
                 item: export.item,
                 program: BackupProgram::Script,
                 in_pods: true,
+                has_own_login: false,
             };
             logins.extend(job.logins(blueprint, export.to));
         }
     }
     logins
+}
+
+/// Whether the cluster's `kubernetes` block gives Barman Cloud a login, or variables that can contain one.
+fn has_own_archive_login(blueprint: &Blueprint, cluster: &Postgres) -> bool {
+    let spec = &blueprint.merged_cluster(cluster).block.object_store.spec;
+    let has_credentials = ARCHIVE_CREDENTIALS
+        .iter()
+        .any(|field| spec.at(&format!("configuration.{field}")).is_object());
+    has_credentials || spec.at("instanceSidecarConfiguration.env").is_array()
 }
 
 struct BackupJob<'a> {
@@ -128,6 +171,8 @@ struct BackupJob<'a> {
     item: &'a str,
     program: BackupProgram,
     in_pods: bool,
+    /// Whether the program may have a login that the destination does not show.
+    has_own_login: bool,
 }
 
 impl<'a> BackupJob<'a> {
@@ -141,6 +186,7 @@ impl<'a> BackupJob<'a> {
                 destination: blueprint.spec.backup.get(name)?,
                 program: self.program,
                 in_pods: self.in_pods,
+                has_own_login: self.has_own_login,
             })
         };
         to.iter().enumerate().filter_map(login).collect()

@@ -32,7 +32,8 @@ redis:
     replicasPerShard: 2
     image: redis:7.4@sha256:4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f4f
 backup:
-  store: {kind: s3, bucket: desk-backups, endpoint: s3.example.com, region: branch, encryption: kms}
+  store: {kind: s3, bucket: desk-backups, endpoint: s3.example.com, region: branch, encryption: kms,
+          accessKey: {secret: store, key: id}, secretKey: {secret: store, key: secret}}
 edge:
   tls: {issuer: letsencrypt}
 monitoring: {runbooks: "https://runbooks.example.org"}

@@ -302,3 +302,58 @@ fn a_reason_names_its_setting_apart_from_the_risk() {
         .prints(" (setting: retention)")
         .lacks("[retention]");
 }
+
+#[test]
+fn new_sentinels_with_a_new_primary_are_refused() {
+    const FIRST_NODE: &str = "      redis-1: {address: 10.0.1.21, zone: a}\n";
+    const NEW_NAME: &str = "      redis-0: {address: 10.0.1.20, zone: a}\n";
+    const NEW_MACHINE: &str = "      redis-1: {address: 10.0.1.20, zone: a}\n";
+    let blueprint = |first_node: &str, [a, b, c]: [u8; 3]| {
+        let sentinels = format!(
+            "    sentinel:
+      hosts:
+        watch-{a}: {{address: 10.0.1.{a}, zone: a}}
+        watch-{b}: {{address: 10.0.2.{b}, zone: b}}
+        watch-{c}: {{address: 10.0.3.{c}, zone: c}}
+    use: cache
+"
+        );
+        HOSTS
+            .replace(FIRST_NODE, first_node)
+            .replace("    use: cache\n", &sentinels)
+    };
+    let render_after = |first_node: &str, sentinels: [u8; 3]| {
+        let shell = Shell::with_blueprint(&blueprint(FIRST_NODE, [31, 32, 33])).render();
+        shell.write("b.yaml", &blueprint(first_node, sentinels));
+        shell.run("render b.yaml -o out")
+    };
+
+    for first_node in [NEW_NAME, NEW_MACHINE] {
+        render_after(first_node, [41, 42, 43])
+            .prints("this edit can lose data")
+            .prints("a second, empty primary");
+    }
+    render_after(NEW_NAME, [41, 42, 33]).exits(0);
+    render_after(FIRST_NODE, [41, 42, 43]).exits(0);
+}
+
+#[test]
+fn another_endpoint_at_azure_or_google_moves_the_backups_of_redis() {
+    const STORE: &str = "store: {kind: s3, bucket: shop-backups, region: eu-west-1}";
+    for (store, url) in [
+        (
+            "kind: azure-blob, account: shop, container: backups",
+            "https://shop.old.example.com",
+        ),
+        ("kind: gcs, bucket: shop-backups", "https://old.example.com/storage/v1/"),
+    ] {
+        let destination = format!("store: {{{store}, endpoint: old.example.com, encryption: kms}}");
+        let shell = Shell::with_blueprint(&HOSTS.replace(STORE, &destination)).render();
+        shell.assert_contains(REDIS_BACKUP, &[url]);
+
+        shell.edit("b.yaml", "old.example.com", "new.example.com");
+        let all = ratings(&shell, "b.yaml --against out");
+        let is_moved = |rating: &String| rating.contains("queue/backup.sh") && rating.ends_with("data-loss");
+        assert!(all.iter().any(is_moved), "{all:#?}");
+    }
+}

@@ -87,6 +87,17 @@ backup:
 }
 
 #[test]
+fn rclone_gets_the_endpoint_of_azure_and_google_as_a_url() {
+    let overlay = "redis: {cache: {backup: {snapshot: '0 * * * *', to: [backup.azure, backup.google]}}}
+backup:
+  azure: {kind: azure-blob, account: shop, container: backups, endpoint: blob.example.com, encryption: kms}
+  google: {kind: gcs, bucket: backups, endpoint: 'storage.example.com:4443', encryption: kms}";
+    let text = manifests(&Shell::with_overlay(BLUEPRINT, overlay).render());
+    assert!(text.contains("ENDPOINT=https://shop.blob.example.com"));
+    assert!(text.contains("ENDPOINT=https://storage.example.com:4443/storage/v1/"));
+}
+
+#[test]
 fn the_output_builds_the_images_that_the_lab_builds() {
     let shell = Shell::with_blueprint(BLUEPRINT).render();
     let example = include_str!("../../examples/images/postgres/Containerfile");

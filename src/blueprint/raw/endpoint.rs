@@ -5,7 +5,7 @@ use std::net::Ipv6Addr;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 
-use super::Destination;
+use super::{Destination, DestinationKind};
 
 const LABEL: &str = "[A-Za-z0-9]([-A-Za-z0-9]{0,61}[A-Za-z0-9])?";
 const PORT: &str = "([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])";
@@ -48,6 +48,15 @@ impl Destination {
             format!("[{endpoint}]")
         } else {
             endpoint.to_owned()
+        })
+    }
+
+    /// The URL of the object store, if it has an endpoint. At Azure, the endpoint is what follows the account's name.
+    pub(crate) fn endpoint_url(&self) -> Option<String> {
+        let authority = self.url_authority()?;
+        Some(match &self.account {
+            Some(account) if self.kind == DestinationKind::AzureBlob => format!("https://{account}.{authority}"),
+            _ => format!("https://{authority}"),
         })
     }
 }

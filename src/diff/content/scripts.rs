@@ -234,7 +234,7 @@ fn rate_backup_value(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             longer_retention()
         });
     }
-    if matches!(name, "option" | "setting") {
+    if matches!(name, "option" | "setting" | "line.value") {
         let [old, new] = [edit.before, edit.after].map(server_options);
         if !old.is_subset(&new) || (old != new && added == 0) {
             return Some(moved_backups());
@@ -256,7 +256,7 @@ fn rate_backup_value(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     }
 }
 
-/// The endpoints and regions among the options of the AWS command line or of rclone.
+/// The endpoints and regions among the options and variables of a backup's client.
 fn server_options(options: Option<&Value>) -> BTreeSet<&str> {
     let words: Vec<&str> = list_items(options)
         .iter()
@@ -265,14 +265,14 @@ fn server_options(options: Option<&Value>) -> BTreeSet<&str> {
         .collect();
     let flagged = words
         .windows(2)
-        .filter(|pair| matches!(pair[0], "--endpoint-url" | "--region"))
+        .filter(|pair| pair[0] == "--region")
         .map(|pair| pair[1]);
     flagged
         .chain(
             words
                 .iter()
                 .copied()
-                .filter(|word| is_listed("ENDPOINT=* REGION=*", word)),
+                .filter(|word| is_listed("https://* ENDPOINT=* REGION=*", word)),
         )
         .collect()
 }

@@ -180,27 +180,11 @@ fn destination_context(
         DestinationKind::Gcs => ("gcs", "a bucket of Google Cloud Storage"),
         DestinationKind::Directory => ("directory", "a directory"),
     };
-    let mut place_options = Vec::new();
-    if let Some(region) = near.region {
-        place_options.extend(["--region".to_owned(), region.to_owned()]);
-    }
-    if let Some(endpoint) = destination.url_authority() {
-        place_options.extend(["--endpoint-url".to_owned(), format!("https://{endpoint}")]);
-    }
+    let place_options = place_options(destination, near.region);
     let mut options = place_options.clone();
     if destination.encryption() == Encryption::Kms {
         options.extend(["--sse".to_owned(), "aws:kms".to_owned()]);
     }
-    let setup = match (uploader, destination.kind) {
-        // By default, az looks for the account's key instead of using its login.
-        (Uploader::ProviderClient, DestinationKind::AzureBlob) if destination.access_key.is_none() => {
-            vec![ClientEnvVar {
-                variable: "AZURE_STORAGE_AUTH_MODE",
-                value: "login".to_owned(),
-            }]
-        }
-        _ => Vec::new(),
-    };
     let from_environment = client_variables(uploader, destination)
         .into_iter()
         .map(|(variable, _)| ClientEnvVar {
@@ -220,7 +204,7 @@ fn destination_context(
         options,
         settings: rclone_settings(destination, near.region),
         has_key: destination.access_key.is_some(),
-        setup,
+        setup: client_setup(uploader, destination),
         from_environment,
         encrypted: destination.encryption() == Encryption::Aes256Cbc,
         prune: destination.immutable.is_none(),
@@ -229,6 +213,53 @@ fn destination_context(
         locked: destination.immutable.is_some(),
         kms: destination.encryption() == Encryption::Kms,
     }
+}
+
+/// The URL that a client takes in the place of its provider's. The clients of Google need the path of the API too.
+fn client_endpoint(destination: &Destination) -> Option<String> {
+    let url = destination.endpoint_url()?;
+    Some(match destination.kind {
+        DestinationKind::Gcs => format!("{url}/storage/v1/"),
+        DestinationKind::S3 | DestinationKind::AzureBlob | DestinationKind::Directory => url,
+    })
+}
+
+/// The options that lead `aws` or `az` to the object store.
+fn place_options(destination: &Destination, region: Option<&str>) -> Vec<String> {
+    let mut options = Vec::new();
+    let endpoint_option = match destination.kind {
+        DestinationKind::S3 => {
+            if let Some(region) = region {
+                options.extend(["--region".to_owned(), region.to_owned()]);
+            }
+            "--endpoint-url"
+        }
+        DestinationKind::AzureBlob => "--blob-endpoint",
+        DestinationKind::Gcs | DestinationKind::Directory => return options,
+    };
+    if let Some(url) = client_endpoint(destination) {
+        options.extend([endpoint_option.to_owned(), url]);
+    }
+    options
+}
+
+/// The variables with a fixed value that a destination's client needs.
+fn client_setup(uploader: Uploader, destination: &Destination) -> Vec<ClientEnvVar> {
+    let setting = match (uploader, destination.kind) {
+        // By default, az looks for the account's key instead of using its login.
+        (Uploader::ProviderClient, DestinationKind::AzureBlob) if destination.access_key.is_none() => {
+            Some(ClientEnvVar {
+                variable: "AZURE_STORAGE_AUTH_MODE",
+                value: "login".to_owned(),
+            })
+        }
+        (Uploader::ProviderClient, DestinationKind::Gcs) => client_endpoint(destination).map(|value| ClientEnvVar {
+            variable: "CLOUDSDK_API_ENDPOINT_OVERRIDES_STORAGE",
+            value,
+        }),
+        _ => None,
+    };
+    setting.into_iter().collect()
 }
 
 /// The settings of the remote `store` of rclone, without its keys.
@@ -253,15 +284,16 @@ fn rclone_settings(destination: &Destination, region: Option<&str>) -> Vec<Strin
         settings.push("ENV_AUTH=true".to_owned());
     }
     settings.extend(destination.account.iter().map(|account| format!("ACCOUNT={account}")));
-    if destination.kind == DestinationKind::S3 {
+    let is_s3 = destination.kind == DestinationKind::S3;
+    let endpoint = client_endpoint(destination);
+    if is_s3 {
         settings.extend(region.map(|region| format!("REGION={region}")));
-        match destination.url_authority() {
-            Some(host) => settings.extend(["PROVIDER=Other".to_owned(), format!("ENDPOINT=https://{host}")]),
-            None => settings.push("PROVIDER=AWS".to_owned()),
-        }
-        if destination.encryption() == Encryption::Kms {
-            settings.push("SERVER_SIDE_ENCRYPTION=aws:kms".to_owned());
-        }
+        let provider = if endpoint.is_some() { "Other" } else { "AWS" };
+        settings.push(format!("PROVIDER={provider}"));
+    }
+    settings.extend(endpoint.map(|url| format!("ENDPOINT={url}")));
+    if is_s3 && destination.encryption() == Encryption::Kms {
+        settings.push("SERVER_SIDE_ENCRYPTION=aws:kms".to_owned());
     }
     settings
 }
@@ -276,6 +308,10 @@ fn required_tools(uploader: Uploader, destination: &Destination) -> Vec<&'static
         (Uploader::Rclone, DestinationKind::AzureBlob | DestinationKind::Gcs) => Some("1.69 rclone version"),
         // Web identities and the regional STS.
         (Uploader::ProviderClient, DestinationKind::S3) => Some("1.17 aws --version"),
+        // `--blob-endpoint`.
+        (Uploader::ProviderClient, DestinationKind::AzureBlob) if destination.endpoint.is_some() => {
+            Some("2.37 az version")
+        }
         // `--overwrite`.
         (Uploader::ProviderClient, DestinationKind::AzureBlob) => Some("2.34 az version"),
         // `gcloud storage`.

@@ -5,6 +5,9 @@
 //!   pgBackRest knows only the identity of a machine.
 //! - Pods use a destination whose `workloadIdentity` belongs to another provider, such as an AWS role for `gcs`.
 //! - An `s3` destination has an `accessKey` and no `secretKey`.
+//! - An `s3` destination has an `endpoint` outside AWS and no `accessKey`, so the backup would log in with an identity
+//!   of AWS. The backup of a Redis on hosts is exempt, because `aws` also reads the keys of its account.
+//! - CloudNativePG backs up to an `azure-blob` destination whose `endpoint` is outside `blob.core.windows.net`.
 //!
 //! # Why it matters
 //! No backup ever arrives. A new PostgreSQL cluster does not start, because it cannot read its archive. A running one
@@ -18,9 +21,10 @@
 //!
 //! # Fix
 //! Give the destination a whole key, or an identity that its provider and the backup program know.
+//! If the `endpoint` is a proxy that passes the requests on to AWS, waive the finding.
 //!
 //! # Source
-//! pgBackRest, configuration (`repo-azure-key-type`) and issue 2741; docs/storage.md.
+//! pgBackRest, configuration (`repo-azure-key-type`) and issue 2741; Barman 3.21, `cloud_providers`; docs/storage.md.
 
 use crate::plan::backup_logins::{BackupLogin, LoginObstacle, backup_logins};
 use crate::rules::prelude::*;
@@ -31,7 +35,12 @@ pub(crate) static RULE: Rule = Rule {
     group: Group::Backup,
     level: Level::Error,
     security: false,
-    fields: &["backup.*.workloadIdentity", "backup.*.accessKey", "backup.*.secretKey"],
+    fields: &[
+        "backup.*.workloadIdentity",
+        "backup.*.accessKey",
+        "backup.*.secretKey",
+        "backup.*.endpoint",
+    ],
     check: Check::Blueprint(find_impossible_logins),
 };
 
@@ -55,6 +64,17 @@ fn check_login(login: &BackupLogin<'_>) -> Option<Diagnostic> {
             "workloadIdentity",
             "pgBackRest cannot use a workload identity of Azure, and would ask for the node's identity",
             "add `accessKey: {secret: NAME, key: KEY}`, with the shared key of the storage account",
+        ),
+        LoginObstacle::NoKeyOutsideAws => (
+            "endpoint",
+            "without a key, the backup logs in with an identity of AWS, which another vendor's store does not know",
+            "add `accessKey: {secret: NAME, key: KEY}` and `secretKey: {secret: NAME, key: KEY}`",
+        ),
+        LoginObstacle::NoAzureConnectionString => (
+            "endpoint",
+            "outside `blob.core.windows.net`, Barman Cloud takes the store for an emulator, and needs a connection \
+             string",
+            "remove `endpoint`, or set `kubernetes.objectStore.spec.configuration.azureCredentials.connectionString`",
         ),
     };
     let title = format!("the backup of `{}` cannot log in to `{}`", login.item, login.name);
