@@ -1,4 +1,4 @@
-//! The scripts of PostgreSQL, with servers that hang and with queries that fail.
+//! The scripts of the datastores, with servers that hang and with queries that fail.
 
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
@@ -8,6 +8,20 @@ use crate::support::{RunResult, Shell};
 
 const IN_PODS: &str = include_str!("../../examples/guides/change/blueprint.yaml");
 const ON_HOSTS: &str = include_str!("../conformance/blueprints/own/backup-hosts.yaml");
+const REDIS_CLUSTER: &str = "apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+regions:
+  home: {role: primary, zones: [a, b, c]}
+redis:
+  jobs:
+    topology: cluster
+    use: queue
+    memory: 1Gi
+    backup: {snapshot: '0 * * * *', to: [backup.store]}
+backup:
+  store: {kind: s3, bucket: shop-backups, region: eu-west-1}
+";
 
 fn install(shell: &Shell, program: &str, commands: &str) {
     let path = format!("bin/{program}");
@@ -89,4 +103,74 @@ fn a_consensus_store_that_stops_answering_has_not_forgotten_the_cluster() {
     run(&shell, &format!("bash {script} --forget-cluster"))
         .exits(1)
         .prints("the keys of the cluster may still exist");
+}
+
+#[test]
+fn a_member_that_cannot_be_asked_does_not_count_as_stopped() {
+    let shell = Shell::with_blueprint(IN_PODS).render();
+    let replace_with = |pod_query: &str, pending: &str| {
+        let kubectl = format!(
+            r#"case "$*" in
+                *'get pod '*) {pod_query} ;;
+                *data.pending*) echo {pending} ;;
+                *--container=patroni*) exit 1 ;;
+            esac"#
+        );
+        install(&shell, "kubectl", &kubectl);
+        run(&shell, "out/home/patroni/main/recover.sh --latest --replace --dry-run")
+    };
+
+    for pod_query in ["echo running", "exit 1"] {
+        replace_with(pod_query, "no")
+            .exits(3)
+            .prints("cannot tell whether a member runs in postgres-main-0");
+    }
+    replace_with("true", "no").exits(0);
+    // An interrupted run has already saved what the members knew.
+    replace_with("echo running", "yes").exits(0);
+}
+
+#[test]
+fn a_program_that_hangs_in_a_pod_is_ended_there() {
+    let shell = Shell::with_blueprint(IN_PODS).render();
+    let kubectl = r#"case "$*" in *PG_VERSION*) echo data; exit ;; esac
+        while [ "$1" != -- ]; do shift; done
+        shift
+        "$@""#;
+    install(&shell, "kubectl", kubectl);
+    install(&shell, "pgbackrest", "echo $$ > pid\nexec /bin/sleep 100");
+    // The limit inside the pod becomes two seconds.
+    let timeout = r#"[ "$1" = --verbose ] || exec /usr/bin/timeout "$@"
+        flags="$1 $2 $3"
+        shift 4
+        exec /usr/bin/timeout $flags 2 "$@""#;
+    install(&shell, "timeout", timeout);
+
+    run(&shell, "out/home/patroni/main/recover.sh --list")
+        .exits(124)
+        .prints("sending signal INT");
+    run(&shell, "kill -0 $(cat pid)").exits(1);
+}
+
+#[test]
+fn a_temporary_redis_that_hangs_is_ended() {
+    let shell = Shell::with_blueprint(REDIS_CLUSTER).render();
+    install(&shell, "redis-server", "echo $$ > pid\nexec /bin/sleep 100");
+    install(
+        &shell,
+        "redis-cli",
+        "while kill -0 \"$(cat pid)\"; do /bin/sleep 0.1; done\nexit 1",
+    );
+    install(&shell, "redis-check-rdb", "true");
+    install(&shell, "valkey-check-rdb", "true");
+    install(&shell, "sleep", "true");
+    let write_set = r#"printf 'REDIS0009\377\0\0\0\0\0\0\0\0' > shard.rdb
+        digest=$(sha256sum < shard.rdb | cut -c 1-64)
+        echo "{\"slots\": \"0-9\", \"file\": \"shard.rdb\", \"sha256\": \"$digest\"}" > manifest.json"#;
+    run(&shell, write_set).exits(0);
+
+    run(&shell, "sh out/home/redis/jobs/extract.sh . 0-4 extracted")
+        .exits(3)
+        .prints("it has not finished within 600s");
+    run(&shell, "kill -0 $(cat pid)").exits(1);
 }
