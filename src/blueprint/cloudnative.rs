@@ -17,6 +17,9 @@ pub(crate) const METRICS_PORT: u16 = 9187;
 pub(crate) const PLUGIN: &str = "barman-cloud.cloudnative-pg.io";
 /// The fields of an ObjectStore's `configuration` that say how Barman logs in.
 pub(crate) const ARCHIVE_CREDENTIALS: [&str; 3] = ["s3Credentials", "azureCredentials", "googleCredentials"];
+/// The variable, and its value, with which Barman's programs in the plugin's sidecar load hagen's hook (F-CN-134).
+pub(crate) const HOOK_VARIABLE: &str = "PYTHONPATH";
+pub(crate) const HOOK_DIRECTORY: &str = "/projected/hagen";
 /// The label with the name of the Cluster, on its members, jobs and pools.
 pub(crate) const CLUSTER_LABEL: &str = "cnpg.io/cluster";
 /// The label with the name of the Pooler, on its pods.

@@ -13,7 +13,7 @@ use super::units::Duration;
 use super::{Blueprint, Postgres};
 use crate::document::Path;
 use crate::document::url::UrlParts;
-use crate::kubernetes::tree::array_or_empty;
+use crate::kubernetes::tree::{ObjectTree, array_or_empty};
 
 /// After so many seconds the operator stops waiting for an old primary to shut down (F-CN-121).
 const SWITCHOVER_DELAY: u64 = 60;
@@ -275,6 +275,21 @@ impl<'a> MergedCluster<'a> {
         written
             .filter(|seconds| *seconds > 0)
             .unwrap_or(OPERATOR_SWITCHOVER_DELAY)
+    }
+
+    /// Whether the instances run the hook that keeps a failover from waiting for the object store.
+    ///
+    /// It would restart kept pods, and replace the block's own value of its variable.
+    pub(crate) fn has_archive_hook(self) -> bool {
+        // The sidecar gets the variables of the Cluster too.
+        let lists = [
+            self.block.spec.field("env"),
+            self.block.object_store.spec.at("instanceSidecarConfiguration.env"),
+        ];
+        let mut variables = lists.into_iter().flat_map(array_or_empty);
+        self.cluster.spec.backup.is_some()
+            && !self.keeps(KeptGroup::Pods)
+            && variables.all(|variable| variable.text("name") != cloudnative::HOOK_VARIABLE)
     }
 
     /// Whether the image is independent of the operator's release, whose default moves to later major versions.

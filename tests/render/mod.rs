@@ -1,5 +1,6 @@
 //! `hagen render`: planning, rendering, verifying and writing a tree.
 
+mod archive_hook;
 mod awaited_address;
 mod blocks;
 mod combinations;

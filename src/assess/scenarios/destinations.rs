@@ -65,9 +65,11 @@ fn loss_for_postgres(cluster: &SystemPart<'_, Postgres>, destination: &str) -> O
         immediate = immediate
             .note("WAL piles up on the primary until the destination returns or you remove it; see full-disk.");
     }
-    if cluster.uses_cnpg() {
-        immediate = immediate
-            .note("A failover in that time waits for the destination, so its estimate does not hold (F-RC-10).");
+    if cluster.uses_cnpg() && !cluster.blueprint.merged_cluster(cluster).has_archive_hook() {
+        immediate = immediate.note(
+            "A failover in that time waits for the destination, so its estimate does not hold. To prevent that, remove \
+             `pods` from `kubernetes.keep`, and set no PYTHONPATH in `kubernetes` (F-CN-134).",
+        );
     }
 
     Some(DestinationLoss {

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::subject::{ChangedField, RiskSubject, StorePart};
-use crate::blueprint::cloudnative::PLUGIN;
+use crate::blueprint::cloudnative::{HOOK_DIRECTORY, HOOK_VARIABLE, PLUGIN};
 use crate::blueprint::units::Duration;
 use crate::diff::content::settings::rarer_backups;
 use crate::diff::{Risk, RiskRating};
@@ -175,8 +175,9 @@ pub(super) fn rate_object_store(field: &ChangedField<'_>, restart: RiskRating) -
 
 fn other_variables(store: &Value) -> Vec<&Value> {
     let variables = store.at("spec.instanceSidecarConfiguration.env").items().iter();
+    let loads_hook = |variable: &Value| variable["name"] == HOOK_VARIABLE && variable["value"] == HOOK_DIRECTORY;
     variables
-        .filter(|variable| !SIDECAR_VARIABLES.contains(&variable.text("name")))
+        .filter(|variable| !SIDECAR_VARIABLES.contains(&variable.text("name")) && !loads_hook(variable))
         .collect()
 }
 

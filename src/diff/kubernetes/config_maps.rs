@@ -55,12 +55,13 @@ pub(super) fn rate_config_field(field: &ChangedField<'_>) -> Option<RiskRating> 
 
 /// The Cluster of a restore test, without the fields that it takes from the original, where they are rated.
 fn copy_frame(manifest: &Value) -> Option<Value> {
-    const COPIED: [&str; 7] = [
+    const COPIED: [&str; 8] = [
         "bootstrap",
         "externalClusters",
         "imageName",
         "inheritedMetadata",
         "postgresql",
+        "projectedVolumeTemplate",
         "resources",
         "storage",
     ];

@@ -4,9 +4,10 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::CnpgSite;
-use crate::blueprint::cloudnative::{self, PLUGIN};
+use crate::blueprint::cloudnative::{self, HOOK_DIRECTORY, HOOK_VARIABLE, PLUGIN};
 use crate::blueprint::raw::{self, DestinationKind};
 use crate::plan::archives;
+use crate::render::Jobs;
 use crate::render::kubernetes::common::{self, ObjectLabels};
 
 #[derive(Serialize)]
@@ -19,9 +20,27 @@ pub(super) struct Archive {
     schedule: String,
     target: &'static str,
     job_labels: ObjectLabels,
+    hook: Option<Hook>,
 }
 
-pub(super) fn build_context(site: &CnpgSite<'_>) -> Option<Archive> {
+/// The Python module that runs before each of Barman's programs, and its ConfigMap.
+#[derive(Serialize)]
+struct Hook {
+    name: String,
+    labels: ObjectLabels,
+    variable: &'static str,
+    directory: &'static str,
+    script: String,
+}
+
+/// The name of the hook's ConfigMap, which the instances and their restored copies mount.
+pub(super) fn hook_name(site: &CnpgSite<'_>) -> Option<String> {
+    site.merged
+        .has_archive_hook()
+        .then(|| format!("{}.archive", site.cluster.object()))
+}
+
+pub(super) fn build_context(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) -> Option<Archive> {
     let backup = site.cluster.spec.backup.as_ref()?;
     let store = site.blueprint.archive_destination(site.cluster)?;
     let region = site
@@ -37,6 +56,13 @@ pub(super) fn build_context(site: &CnpgSite<'_>) -> Option<Archive> {
         schedule: cloudnative::operator_schedule(&backup.full),
         target: backup_target(backup),
         job_labels: site.labels((common::BACKUP.0, "barman")),
+        hook: hook_name(site).map(|name| Hook {
+            name,
+            labels: site.labels(common::DATABASE),
+            variable: HOOK_VARIABLE,
+            directory: HOOK_DIRECTORY,
+            script: jobs.render_fragment("cloudnative-pg/sitecustomize.py.tera", &json!({})),
+        }),
     })
 }
 

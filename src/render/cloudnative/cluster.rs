@@ -30,6 +30,8 @@ pub(super) struct CnpgMemberSpec {
     identity: BTreeMap<String, String>,
     parameters: BTreeMap<String, String>,
     libraries: Vec<String>,
+    /// The ConfigMap with the hook for Barman.
+    hook: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -98,6 +100,7 @@ fn member_spec(site: &CnpgSite<'_>) -> CnpgMemberSpec {
         identity: stores::identity_annotations(store),
         libraries: libraries.map(str::to_owned).collect(),
         parameters,
+        hook: archive::hook_name(site),
     }
 }
 

@@ -92,7 +92,7 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
         page: cluster.operator_page(&site.region.name),
         member: cluster::serving_member(site),
         cluster: cluster::build_spec(site),
-        archive: archive::build_context(site),
+        archive: archive::build_context(site, jobs),
         pool: cluster.has_pool().then(|| build_pooler(site)),
         fence: cluster.has_pool().then(|| guarded.build_fence(jobs)).flatten(),
         endpoints: build_endpoints(site),
