@@ -390,6 +390,20 @@ pub(super) fn member_name_region<'a>(site: &PatroniPodSite<'a>) -> Option<&'a st
         .map(|_| site.region.name.as_str())
 }
 
+/// The variables that tell the other members where this member's REST API is.
+///
+/// Without its consensus store, the primary keeps running only while it reaches this API of every member (F-PT-08).
+/// The cluster's DNS depends on the Kubernetes API, so a name is used only where a certificate requires one.
+fn rest_address_env(site: &PatroniPodSite<'_>, name: &str) -> Vec<Value> {
+    let port = site.cluster.spec.ports.rest;
+    let address = |host: &str| env_value("PATRONI_RESTAPI_CONNECT_ADDRESS", format!("{host}:{port}"));
+    if site.cluster.spec.tls().is_some() {
+        vec![address(name)]
+    } else {
+        vec![env_from_field("POD_IP", "status.podIP"), address("$(POD_IP)")]
+    }
+}
+
 /// Patroni's environment: the member's name and address, and all passwords.
 fn patroni_env(site: &PatroniPodSite<'_>) -> Vec<Value> {
     let c = &site.cluster.credentials;
@@ -407,7 +421,9 @@ fn patroni_env(site: &PatroniPodSite<'_>) -> Vec<Value> {
             "PATRONI_POSTGRESQL_CONNECT_ADDRESS",
             format!("{own}:{}", spec.ports.postgres),
         ),
-        env_value("PATRONI_RESTAPI_CONNECT_ADDRESS", format!("{own}:{}", spec.ports.rest)),
+    ];
+    env.extend(rest_address_env(site, &own));
+    env.extend([
         env_value("PATRONI_SUPERUSER_USERNAME", dcs::SUPERUSER),
         site::env_from_secret("PATRONI_SUPERUSER_PASSWORD", &c.superuser),
         env_value("PATRONI_REPLICATION_USERNAME", dcs::REPLICATION),
@@ -421,7 +437,7 @@ fn patroni_env(site: &PatroniPodSite<'_>) -> Vec<Value> {
         env_value("APPLICATION_DATABASE", &site.cluster.database),
         site::env_from_secret("APPLICATION_PASSWORD", &c.application),
         site::env_from_secret("MONITORING_PASSWORD", &c.monitoring),
-    ];
+    ]);
     if spec.backup.is_some() {
         env.push(env_value("STANZA", names::stanza(&site.cluster.name)));
         env.extend(backup::pgbackrest_env(site, "/etc/patroni/pgbackrest.conf"));
