@@ -195,6 +195,20 @@ fn a_dependency_costs_a_timeout_with_a_fallback_and_has_no_bound_without() {
 }
 
 #[test]
+fn no_failover_in_pods_is_promised_without_the_clusters_dns() {
+    let all = assess_json(&Shell::with_overlay(LARGE, ""), "");
+    let node_loss = list(&all["scenarios"]).iter().find(|it| it["id"] == "node-loss");
+    let second = list(&node_loss.unwrap()["second"]);
+    for item in [DATABASE, REDIS] {
+        let is_without_dns = |row: &&serde_json::Value| {
+            row["fault"] == "the cluster's DNS is down, too" && list(&row["items"]).iter().any(|it| it == item)
+        };
+        let row = second.iter().find(is_without_dns).unwrap();
+        assert_eq!(row["outage"]["bound"], "unbounded", "{item}");
+    }
+}
+
+#[test]
 fn a_quorum_survives_one_of_three_zones_and_neither_two_nor_one_of_two() {
     let all = assess_json(&Shell::with_overlay(LARGE, ""), "");
     for item in [DATABASE, REDIS, GATEWAY] {

@@ -56,10 +56,35 @@ pub(crate) fn node_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
             super::managed::broker_zone,
         ))
     };
-    vec![
+    let mut cases = vec![
         FaultCase::new("the most critical machine is lost", effects(1)),
         FaultCase::second_failure("a second machine is lost", effects(2)),
-    ]
+    ];
+    cases.extend(without_cluster_dns(system, &cases[0]));
+    cases
+}
+
+/// A failover in pods ends only when the cluster's DNS answers: clients, pools and standbys reconnect by name.
+fn without_cluster_dns(system: &System<'_>, lost_node: &FaultCase) -> Option<FaultCase> {
+    let clusters = system
+        .postgres()
+        .filter(|cluster| cluster.is_self_hosted() && cluster.on_kubernetes())
+        .filter_map(|cluster| delayed_by_dns(&cluster, lost_node));
+    let stores = system
+        .redis()
+        .filter(|store| store.is_self_hosted() && store.on_kubernetes())
+        .filter_map(|store| delayed_by_dns(&store, lost_node));
+    let case = FaultCase::second_failure("the cluster's DNS is down, too", clusters.chain(stores));
+    (!case.effects.is_empty()).then_some(case)
+}
+
+fn delayed_by_dns<T>(store: &SystemPart<'_, T>, lost_node: &FaultCase) -> Option<(String, Effect)> {
+    let effect = lost_node.effects.get(&store.item)?.clone();
+    let back = store
+        .constant_term(constant::PROVIDER_REPAIR)
+        .with_description("no client reconnects until the cluster's DNS returns");
+    let outage = back.then(effect.outage);
+    Some((store.item.clone(), Effect { outage, ..effect }))
 }
 
 /// The worst effect of losing one zone, or two in turn. It names the zones if others would do less harm.
