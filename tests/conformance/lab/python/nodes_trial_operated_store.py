@@ -10,7 +10,7 @@ import nodes_api
 import nodes_faults
 import nodes_operator
 from derived import Scenario, Stall, interval
-from nodes_system import PATIENCE, System, Writer, expect, is_ready
+from nodes_system import PATIENCE, System, Writer, expect
 from nodes_trial_store import failing_store
 from postgres import wait
 
@@ -110,19 +110,18 @@ def restore_to_the_end(system: System) -> None:
     del cluster["spec"]["bootstrap"]["recovery"]["recoveryTarget"]
     system.kubectl("apply", "--filename=-", given=yaml.safe_dump_all([policy, cluster]))
 
-    def count_requests() -> int:
+    def count_segments() -> int:
         log = system.kubectl("logs", f"--selector=cnpg.io/cluster={COPY}", "--container=plugin-barman-cloud", "--tail=-1")
-        return log.count("WAL restore command completed")
+        return sum("WAL restore command completed" in line and ".history" not in line for line in log.splitlines())
 
-    wait("the copy replays the archive", PATIENCE, lambda: count_requests() > 1)
+    wait("the copy replays the archive", PATIENCE, lambda: count_segments() > 1)
     for verdict in IS_SILENT, REFUSES:
         with failing_store(system, verdict):
             time.sleep(ABSENCE)
 
-    pod = f"/api/v1/namespaces/{system.namespace}/pods/{COPY}-1"
-    wait("the copy is ready", PATIENCE, lambda: is_ready(nodes_api.call("GET", pod)))
-    query = ("psql", "-XAt", "--command=SELECT max(number) FROM segments", system.namespace)
-    last = system.kubectl("exec", f"{COPY}-1", "--container=postgres", "--", *query).strip()
+    # The operator replaces the pod once more, to drop the sidecar.
+    query = ("exec", f"{COPY}-1", "--container=postgres", "--", "psql", "-XAt", "--command=SELECT max(number) FROM segments", system.namespace)
+    last = wait("the copy has its table", PATIENCE, lambda: system.kubectl(*query).strip())
     expect(last == str(SEGMENTS), "the copy has the last row", last)
 
 
