@@ -1,6 +1,6 @@
 """Runs one trial of the consumer `nodes` on a cluster that is up.
 
-    python3 -m nodes_trials TRIAL DIRECTORY
+    python3 -m nodes_trials TRIAL[-ARGUMENT] DIRECTORY
 """
 import importlib
 import sys
@@ -11,8 +11,9 @@ from postgres import Failure
 
 def main(name, directory):
     system = System(directory)
+    module, *arguments = name.split("-")
     try:
-        importlib.import_module(f"nodes_trial_{name}").trial(system)
+        importlib.import_module(f"nodes_trial_{module}").trial(system, *arguments)
     except Failure as failure:
         system.describe()
         sys.exit(f"FAILED: {failure}")

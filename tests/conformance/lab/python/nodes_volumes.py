@@ -1,17 +1,21 @@
 """Stands in for the storage driver of a cloud: it creates, expands and deletes volumes that are bound to one zone.
 
 A volume is a directory on its node, so its size is only a number. The class `standard` allows expansion, and `fixed` does not.
+A trial may create the class `fillable`. Each of its volumes is a file system in memory, which can run out of space.
 """
 import http.client
+import os
 import shutil
 import time
 
-from nodes_api import CLUSTER, call, items
+from nodes_api import CLUSTER, call, items, run
 
 PROVISIONER = "example.com/zonal"
 CLASSES = "/apis/storage.k8s.io/v1/storageclasses"
 VOLUMES = "/api/v1/persistentvolumes"
 ZONE = "topology.kubernetes.io/zone"
+FILLABLE = "fillable"
+FILLABLE_SIZE = "2G"
 
 
 def create_classes():
@@ -28,8 +32,11 @@ def create_classes():
 
 def provision(claim, name, node):
     directory = CLUSTER / node / "volumes" / name
+    directory.mkdir(parents=True, exist_ok=True)
+    if claim["spec"]["storageClassName"] == FILLABLE and not directory.is_mount():
+        run("mount", "--types=tmpfs", f"--options=size={FILLABLE_SIZE},mode=755", "tmpfs", directory)
     # The root of a new ext4 file system is not empty.
-    (directory / "lost+found").mkdir(parents=True, exist_ok=True)
+    (directory / "lost+found").mkdir(exist_ok=True)
     zone = call("GET", f"/api/v1/nodes/{node}")["metadata"]["labels"][ZONE]
     call("POST", VOLUMES, {
         "metadata": {"name": name, "annotations": {"pv.kubernetes.io/provisioned-by": PROVISIONER}},
@@ -43,6 +50,13 @@ def provision(claim, name, node):
             "storageClassName": claim["spec"]["storageClassName"],
         },
     })
+
+
+def make_fillable_the_default():
+    """Of several default classes, Kubernetes takes the newest."""
+    if all(found["metadata"]["name"] != FILLABLE for found in items(CLASSES)):
+        standard = call("GET", f"{CLASSES}/standard")
+        call("POST", CLASSES, standard | {"metadata": {"name": FILLABLE, "annotations": standard["metadata"]["annotations"]}})
 
 
 def expand(claim):
@@ -66,7 +80,9 @@ def reconcile():
     for name, volume in volumes.items():
         if volume["status"]["phase"] == "Released" and volume["spec"]["persistentVolumeReclaimPolicy"] == "Delete":
             call("DELETE", f"{VOLUMES}/{name}")
-            shutil.rmtree(volume["spec"]["local"]["path"], ignore_errors=True)
+            if os.path.ismount(directory := volume["spec"]["local"]["path"]):
+                run("umount", "--lazy", directory)
+            shutil.rmtree(directory, ignore_errors=True)
 
 
 if __name__ == "__main__":

@@ -79,6 +79,7 @@ def rewrite(path, text):
 
 def project(path, data, mode):
     """Puts a file into a volume in one step. The group of the pod may read what its owner may."""
+    path.parent.mkdir(exist_ok=True)
     beside = path.with_name(f".{path.name}")
     beside.write_bytes(data)
     beside.chmod(mode | (mode & 0o400) >> 3)

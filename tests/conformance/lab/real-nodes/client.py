@@ -1,6 +1,7 @@
 """An application with ordinary clients. It runs in a pod, and knows only the variables that hagen gives to a service.
 
     client.py write ENGINE PREFIX WRITER   writes numbered values until its input ends, and prints one line of JSON for each attempt
+    client.py serve ENGINE PREFIX          the same as the main process of a pod, with a writer for each shard of Redis
     client.py missing ENGINE PREFIX        reads values from its input, and prints those that the datastore lacks
     client.py delete ENGINE PREFIX         reads values from its input, and deletes them
 
@@ -9,8 +10,10 @@ ENGINE is `postgres` or `redis`. PREFIX begins the names of the variables, as `M
 import itertools
 import json
 import os
+import secrets
 import select
 import sys
+import threading
 import time
 
 import psycopg
@@ -20,6 +23,8 @@ from redis.retry import Retry
 
 INTERVAL = 0.2
 TIMEOUT = 2
+# In a Redis Cluster of three shards, each of these hash tags belongs to another shard.
+SHARD_TAGS = ("a", "b", "c")
 
 
 def setting(name):
@@ -35,7 +40,9 @@ class Postgres:
         self.connection.execute("CREATE TABLE IF NOT EXISTS written (value text PRIMARY KEY)")
 
     def write(self, value):
-        self.connection.execute("INSERT INTO written VALUES (%s)", [value])
+        """Returns the timeline of the server. Each promotion begins a new one."""
+        statement = "INSERT INTO written VALUES (%s) RETURNING left(pg_walfile_name(pg_current_wal_lsn()), 8)"
+        return int(self.connection.execute(statement, [value]).fetchone()[0], 16)
 
     def missing(self, values):
         return set(values) - {value for (value,) in self.connection.execute("SELECT value FROM written")}
@@ -62,31 +69,48 @@ class Redis:
         self.connection.set(value, value)
 
     def missing(self, values):
-        return {value for value in values if self.connection.get(value) != value.encode()}
+        pipeline = self.connection.pipeline(transaction=False)
+        for value in values:
+            pipeline.get(value)
+        return {value for value, found in zip(values, pipeline.execute(), strict=True) if found != value.encode()}
 
     def delete(self, values):
         for value in values:
             self.connection.delete(value)
 
 
-def write(connect, writer):
-    """A failed write is repeated under the same number, so that one unavailable shard shows as an outage."""
+def write(connect, writer, tag=None):
+    """A failed write is repeated under the same number, so that one unavailable shard shows as an outage.
+
+    A writer with a tag stays with one shard, and so goes on while only the others are unavailable.
+    """
     datastore = None
     number = 0
     for attempt in itertools.count():
         if select.select([sys.stdin], [], [], INTERVAL)[0]:
             return
         # Redis chooses the shard by the part in braces.
-        value = f"{{{writer}-{number}}}{attempt}"
-        error = None
+        value = f"{{{tag}}}{writer}-{attempt}" if tag else f"{{{writer}-{number}}}{attempt}"
+        began, timeline, error = time.monotonic(), None, None
         try:
             datastore = datastore or connect()
-            datastore.write(value)
+            timeline = datastore.write(value)
             number += 1
         except (psycopg.Error, redis.RedisError, redis.exceptions.RedisClusterException, OSError) as failure:
             datastore = None
             error = repr(failure)[:200]
-        print(json.dumps({"at": time.monotonic(), "value": value, "error": error}), flush=True)
+        record = {"began": began, "at": time.monotonic(), "value": value, "tag": tag, "timeline": timeline, "error": error}
+        # One call, so that the lines of several threads do not mix.
+        os.write(sys.stdout.fileno(), f"{json.dumps(record)}\n".encode())
+
+
+def serve(connect):
+    """The container may restart, so each start has a name of its own."""
+    writer = secrets.token_hex(4)
+    if connect is Redis and setting("MODE") == "cluster":
+        for tag in SHARD_TAGS:
+            threading.Thread(target=write, args=(connect, writer, tag), daemon=True).start()
+    write(connect, writer)
 
 
 def main():
@@ -94,6 +118,8 @@ def main():
     connect = {"postgres": Postgres, "redis": Redis}[sys.argv[2]]
     if command == "write":
         write(connect, sys.argv[4])
+    elif command == "serve":
+        serve(connect)
     elif command == "missing":
         print(*sorted(connect().missing(sys.stdin.read().split())))
     else:
