@@ -46,6 +46,8 @@ pub(crate) enum LoginObstacle {
     NoKeyOutsideAws,
     /// Barman Cloud takes any other domain than Azure's public one for an emulator, and demands a connection string.
     NoAzureConnectionString,
+    /// Every program puts the account's name before Azure's `endpoint`, which begins with that name already.
+    AccountInAzureEndpoint,
 }
 
 /// A backup's use of one destination.
@@ -78,6 +80,9 @@ impl BackupLogin<'_> {
                 let is_outside_aws = archives::is_third_party(destination) && !host.contains(".amazonaws.");
                 (is_outside_aws && destination.access_key.is_none()).then_some(LoginObstacle::NoKeyOutsideAws)
             }
+            (_, DestinationKind::AzureBlob) if begins_with_account(&host, destination) => {
+                Some(LoginObstacle::AccountInAzureEndpoint)
+            }
             (BackupProgram::BarmanCloud, DestinationKind::AzureBlob) => {
                 (!host.ends_with("blob.core.windows.net")).then_some(LoginObstacle::NoAzureConnectionString)
             }
@@ -103,6 +108,11 @@ impl BackupLogin<'_> {
                 .then_some(LoginObstacle::ForeignIdentity),
         }
     }
+}
+
+fn begins_with_account(host: &str, destination: &Destination) -> bool {
+    let account = destination.account.as_ref();
+    account.is_some_and(|account| host.starts_with(&format!("{account}.blob.")))
 }
 
 /// Every use of a destination by a program that hagen sets up.

@@ -70,7 +70,7 @@ pub(crate) fn without_api(cluster: &CnpgPart<'_>, and_member: bool) -> Effect {
     }
     let back = cluster
         .constant_term(constant::PROVIDER_REPAIR)
-        .with_description("nothing fails over until the Kubernetes API returns");
+        .with_description("the primary is lost or shuts down, and nothing fails over until the Kubernetes API returns");
     let failed = loss_effect(cluster, Hit::Primaries(1));
     Effect {
         outage: back.then(failed.outage.clone()),

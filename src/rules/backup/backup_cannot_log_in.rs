@@ -8,6 +8,7 @@
 //! - An `s3` destination has an `endpoint` outside AWS and no `accessKey`, so the backup would log in with an identity
 //!   of AWS. The backup of a Redis on hosts is exempt, because `aws` also reads the keys of its account.
 //! - CloudNativePG backs up to an `azure-blob` destination whose `endpoint` is outside `blob.core.windows.net`.
+//! - The `endpoint` of an `azure-blob` destination begins with the `account`, so the address would have that name twice.
 //!
 //! # Why it matters
 //! No backup ever arrives. A new PostgreSQL cluster does not start, because it cannot read its archive. A running one
@@ -75,6 +76,11 @@ fn check_login(login: &BackupLogin<'_>) -> Option<Diagnostic> {
             "outside `blob.core.windows.net`, Barman Cloud takes the store for an emulator, and needs a connection \
              string",
             "remove `endpoint`, or set `kubernetes.objectStore.spec.configuration.azureCredentials.connectionString`",
+        ),
+        LoginObstacle::AccountInAzureEndpoint => (
+            "endpoint",
+            "the backup puts `account` before the `endpoint`, so the address would have that name twice",
+            "remove the account's name from `endpoint`; for Azure's public cloud, remove `endpoint`",
         ),
     };
     let title = format!("the backup of `{}` cannot log in to `{}`", login.item, login.name);

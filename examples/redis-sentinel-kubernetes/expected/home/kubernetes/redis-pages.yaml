@@ -4108,7 +4108,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-pages-bootstrap-3ab2a04685
+  name: redis-pages-bootstrap-a9517e5e79
   namespace: cache
   labels:
     app.kubernetes.io/component: job

@@ -183,6 +183,24 @@ data:
       done
     }
     rejoin &
+
+    # is_unused: succeeds unless this node has slots, a primary or a replica. Slots begin at field 9.
+    is_unused() {
+      self cluster nodes | awk '
+        $3 ~ /myself/ && ($3 !~ /master/ || NF > 8) { used = 1 }
+        $3 ~ /myself/ { id = $1 }
+        { followed[$4] = 1 }
+        END { exit (used || id in followed) }'
+    }
+
+    # A node that has lost its volume starts as a stranger to the cluster, and the bootstrap Job has long ended. So the node runs
+    # that script itself until it has a role. It waits first, to leave the nodes of a new deployment to the Job.
+    take_role() {
+      while sleep 30 && is_unused; do
+        sh /scripts/bootstrap.sh --existing || true
+      done
+    }
+    take_role &
     sh /scripts/probe.sh renew &
     # The server does not need this password.
     unset REDISCLI_AUTH
@@ -216,7 +234,7 @@ data:
 
     # can_take_over INFO: the disruption budget counts a ready pod as a replacement for the primary (F-RD-23).
     can_take_over() {
-      # A node with a new volume is a primary without slots until the bootstrap Job has given it its role. Slots begin at field 9.
+      # A node with a new volume is a primary without slots until bootstrap.sh has given it its role. Slots begin at field 9.
       # A new shard is ready once it has a replica, so that a deployment does not wait for the resharding.
       known cluster nodes | awk '
         $3 ~ /myself/ { answered = 1 }
@@ -317,12 +335,13 @@ data:
     # Forms the Redis Cluster sessions in east exactly as declared (roles.md), and repairs it: a node that came back empty
     # rejoins as a replica of its shard. A new shard joins without slots, and undeclared nodes stay: reshard.sh finishes such a change.
     #
-    #   bootstrap.sh          applies the changes and prints each command
-    #   bootstrap.sh --plan   only prints the commands; --dry-run does the same
+    #   bootstrap.sh              applies the changes and prints each command
+    #   bootstrap.sh --plan       only prints the commands; --dry-run does the same
+    #   bootstrap.sh --existing   only adds nodes to a cluster that has all its slots; an empty pod calls this
     #   bootstrap.sh --replace-lost-shard SHARD [--plan]
-    #                         the same, after a shard has lost every copy and its nodes have started empty: the others forget
-    #                         the lost nodes, and the declared nodes take the slots. THIS ABANDONS THE DATA OF THE SHARD. Repeat the
-    #                         option for each lost shard.
+    #                             applies the changes after a shard has lost every copy and its nodes have started empty: the others
+    #                             forget the lost nodes, and the declared nodes take the slots. THIS ABANDONS THE DATA OF THE SHARD.
+    #                             Repeat the option for each lost shard.
     #
     # You can run it again at any time: it skips what is already as declared. It never moves a slot or deletes a key. It changes
     # nothing if the running cluster does not fit the declared layout (exit 3) or a node does not respond (exit 1).
@@ -355,9 +374,11 @@ data:
     done
     plan=$dry_run
     replace=
+    existing=no
     while [ $# -gt 0 ]; do
       case $1 in
       --plan) plan=yes ;;
+      --existing) existing=yes ;;
       --replace-lost-shard)
         case ${2:-} in
         '' | *[!0-9]* | 0?*) misused "$1 needs the number of a shard" ;;
@@ -650,6 +671,8 @@ data:
     # Only slots that no node has are assigned here, so new nodes never form a second cluster.
     awk 'FNR == NR { answers[$2] = 1; next } ($2 in answers) && !seen[$5]++ { print $5 }' "$work/state" "$work/views" | each_slot |
       awk '{ held[$1] = 1 } END { for (slot = 0; slot < 16384; slot++) if (!(slot in held)) print slot }' >"$work/free"
+    # If all nodes have lost their volumes, an empty cluster would hide that loss from the clients and from the next backup.
+    if [ "$existing" = yes ] && [ -s "$work/free" ]; then refuse 'no node has some of the slots, and --existing assigns none'; fi
     resharded=$(awk '$5 != "-" && $5 != $8 { found = 1 } END { print (found ? "yes" : "no") }' "$work/state")
     if [ "$resharded" = yes ]; then
       if [ -s "$work/free" ] && [ -z "$replace" ]; then refuse "$(($(wc -l <"$work/free"))) slots belong to no node that responds"; fi
@@ -1577,8 +1600,12 @@ data:
       snapshot "$file" || refuse "Redis could not load $file: $why"
     }
 
+    # transfer_seconds PATH: the limit for a program that shows no progress. It allows ten minutes, and then 64 KiB a second.
+    transfer_seconds() { du -skL "$1" | awk '{ print 600 + int($1 / 64) }'; }
+
     # A temporary server filters the snapshots. It has no TCP port, and only this account can reach its socket.
     helper_pid=
+    guard_pid=
     helper() (
       unset REDISCLI_AUTH
       exec redis-cli -e -s "$work/helper.sock" "$@"
@@ -1588,7 +1615,23 @@ data:
       [ -n "$helper_pid" ] || return 0
       kill -KILL "$helper_pid" 2>/dev/null || true
       wait "$helper_pid" 2>/dev/null || true
+      # The guard ends within a second of the server.
+      [ -z "$guard_pid" ] || wait "$guard_pid" || true
       helper_pid=
+      guard_pid=
+    }
+
+    # guard_helper SECONDS: kills the temporary server after that time, or as soon as this script has been killed. That also ends a
+    # call that waits for the server. `timeout` would not do: a busy server needs SIGKILL, which `timeout` cannot pass on.
+    guard_helper() {
+      left=$1
+      while [ "$left" -gt 0 ] && kill -0 $$; do
+        sleep 1
+        kill -0 "$helper_pid" || return 0
+        left=$((left - 1))
+      done
+      echo "it has not finished within ${1}s" >>"$work/helper.log" || true
+      kill -KILL "$helper_pid"
     }
 
     # become_helper OPTION…: replaces a background shell with a temporary server. A snapshot may have keys of the modules.
@@ -1605,6 +1648,8 @@ data:
       ln -sf "$(realpath "$1")" "$2/part.rdb"
       become_helper --dir "$2" </dev/null >"$work/helper.log" 2>&1 &
       helper_pid=$!
+      guard_helper "$(transfer_seconds "$1")" </dev/null >/dev/null 2>&1 &
+      guard_pid=$!
       until helper dbsize </dev/null >/dev/null 2>&1; do
         kill -0 "$helper_pid" 2>/dev/null || refuse "a temporary redis-server could not load $1: $(tail -n 3 "$work/helper.log")"
         sleep 0.2
@@ -1676,7 +1721,7 @@ data:
     # and nine bytes of trailer, so the records of several snapshots can follow each other.
     append_part() {
       start_helper "$1" "$2"
-      kept=$(keep_slots <"$work/shared") || refuse "cannot filter $1"
+      kept=$(keep_slots <"$work/shared") || refuse "cannot filter $1: $(tail -n 3 "$work/helper.log")"
       used=$(helper_memory)
       [ -n "$used" ] || refuse "the temporary redis-server has stopped: $(tail -n 3 "$work/helper.log")"
       extracted_memory=$((extracted_memory + used))
@@ -1684,7 +1729,7 @@ data:
       if [ -s "$2/extracted.rdb" ]; then
         first_byte=10
         # Every shard has the same function libraries, and Redis refuses to load a library twice.
-        helper function flush </dev/null >/dev/null
+        helper function flush </dev/null >/dev/null || refuse "cannot filter $1: $(tail -n 3 "$work/helper.log")"
       fi
       helper save </dev/null >/dev/null || refuse "cannot write to $2: $(tail -n 3 "$work/helper.log")"
       stop_helper
@@ -2582,7 +2627,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '68c121638b'
+    hagen.dev/rendered-digest: '31a07f4a10'
 data:
   redis.conf: |
     # redis-sessions-0, primary of shard 0 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -2708,7 +2753,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '68c121638b'
+    hagen.dev/rendered-digest: '31a07f4a10'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -2740,7 +2785,7 @@ spec:
         topology.kubernetes.io/zone: east-a
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '25e73b9625'
+        hagen.dev/configuration: b94de3b7d6
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -2935,7 +2980,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: ae48e05de1
+    hagen.dev/rendered-digest: c192ceb3c2
 data:
   redis.conf: |
     # redis-sessions-1, primary of shard 1 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -3061,7 +3106,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: ae48e05de1
+    hagen.dev/rendered-digest: c192ceb3c2
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3093,7 +3138,7 @@ spec:
         topology.kubernetes.io/zone: east-b
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: fc5f639355
+        hagen.dev/configuration: f0a5dedf91
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -3288,7 +3333,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: b170c17390
+    hagen.dev/rendered-digest: '985094d782'
 data:
   redis.conf: |
     # redis-sessions-2, primary of shard 2 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -3414,7 +3459,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: b170c17390
+    hagen.dev/rendered-digest: '985094d782'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3446,7 +3491,7 @@ spec:
         topology.kubernetes.io/zone: east-c
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '21f9abbe00'
+        hagen.dev/configuration: '73df322c04'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -3641,7 +3686,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '3fefe33251'
+    hagen.dev/rendered-digest: '53beebc44f'
 data:
   redis.conf: |
     # redis-sessions-3, replica of shard 0 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -3767,7 +3812,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '3fefe33251'
+    hagen.dev/rendered-digest: '53beebc44f'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3799,7 +3844,7 @@ spec:
         topology.kubernetes.io/zone: east-b
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '7dfbe78580'
+        hagen.dev/configuration: '3e1791051e'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -3994,7 +4039,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: e8f1450a02
+    hagen.dev/rendered-digest: '9018f1f108'
 data:
   redis.conf: |
     # redis-sessions-4, replica of shard 1 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -4120,7 +4165,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: e8f1450a02
+    hagen.dev/rendered-digest: '9018f1f108'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -4152,7 +4197,7 @@ spec:
         topology.kubernetes.io/zone: east-c
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '8b507fa08f'
+        hagen.dev/configuration: '85036c1efd'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -4347,7 +4392,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '14230f4d51'
+    hagen.dev/rendered-digest: bb116fb1b8
 data:
   redis.conf: |
     # redis-sessions-5, replica of shard 2 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -4473,7 +4518,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '14230f4d51'
+    hagen.dev/rendered-digest: bb116fb1b8
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -4505,7 +4550,7 @@ spec:
         topology.kubernetes.io/zone: east-a
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '6b54176bac'
+        hagen.dev/configuration: a04a468b88
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -4687,7 +4732,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-sessions-bootstrap-b27675c40e
+  name: redis-sessions-bootstrap-ad1f4bcd1d
   namespace: store
   labels:
     app.kubernetes.io/component: job

@@ -2,12 +2,13 @@
 # Forms the Redis Cluster sessions in home exactly as declared (roles.md), and repairs it: a node that came back empty
 # rejoins as a replica of its shard. A new shard joins without slots, and undeclared nodes stay: reshard.sh finishes such a change.
 #
-#   bootstrap.sh          applies the changes and prints each command
-#   bootstrap.sh --plan   only prints the commands; --dry-run does the same
+#   bootstrap.sh              applies the changes and prints each command
+#   bootstrap.sh --plan       only prints the commands; --dry-run does the same
+#   bootstrap.sh --existing   only adds nodes to a cluster that has all its slots; an empty pod calls this
 #   bootstrap.sh --replace-lost-shard SHARD [--plan]
-#                         the same, after a shard has lost every copy and its nodes have started empty: the others forget
-#                         the lost nodes, and the declared nodes take the slots. THIS ABANDONS THE DATA OF THE SHARD. Repeat the
-#                         option for each lost shard.
+#                             applies the changes after a shard has lost every copy and its nodes have started empty: the others
+#                             forget the lost nodes, and the declared nodes take the slots. THIS ABANDONS THE DATA OF THE SHARD.
+#                             Repeat the option for each lost shard.
 #
 # You can run it again at any time: it skips what is already as declared. It never moves a slot or deletes a key. It changes
 # nothing if the running cluster does not fit the declared layout (exit 3) or a node does not respond (exit 1).
@@ -40,9 +41,11 @@ for argument; do
 done
 plan=$dry_run
 replace=
+existing=no
 while [ $# -gt 0 ]; do
   case $1 in
   --plan) plan=yes ;;
+  --existing) existing=yes ;;
   --replace-lost-shard)
     case ${2:-} in
     '' | *[!0-9]* | 0?*) misused "$1 needs the number of a shard" ;;
@@ -335,6 +338,8 @@ done <"$work/strangers"
 # Only slots that no node has are assigned here, so new nodes never form a second cluster.
 awk 'FNR == NR { answers[$2] = 1; next } ($2 in answers) && !seen[$5]++ { print $5 }' "$work/state" "$work/views" | each_slot |
   awk '{ held[$1] = 1 } END { for (slot = 0; slot < 16384; slot++) if (!(slot in held)) print slot }' >"$work/free"
+# If all nodes have lost their volumes, an empty cluster would hide that loss from the clients and from the next backup.
+if [ "$existing" = yes ] && [ -s "$work/free" ]; then refuse 'no node has some of the slots, and --existing assigns none'; fi
 resharded=$(awk '$5 != "-" && $5 != $8 { found = 1 } END { print (found ? "yes" : "no") }' "$work/state")
 if [ "$resharded" = yes ]; then
   if [ -s "$work/free" ] && [ -z "$replace" ]; then refuse "$(($(wc -l <"$work/free"))) slots belong to no node that responds"; fi

@@ -15,6 +15,13 @@ spec:
   resources: {requests: {cpu: '500m', memory: '1Gi'}, limits: {memory: '1Gi'}}
   inheritedMetadata:
     labels: {app.kubernetes.io/part-of: minimal, hagen.dev/region: home}
+  # The plugin's sidecar mounts this too, at /projected. A pod also starts without the ConfigMap.
+  projectedVolumeTemplate:
+    sources:
+      - configMap:
+          name: postgres-main.archive
+          items: [{key: sitecustomize.py, path: hagen/sitecustomize.py}]
+          optional: true
   postgresql:
     parameters:
       archive_timeout: '120s'

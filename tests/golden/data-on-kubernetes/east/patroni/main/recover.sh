@@ -95,6 +95,10 @@ kubectl_within() {
   return "$kubectl_status"
 }
 
+# "${stop_after[@]}" SECONDS COMMAND…: the limit of a command inside a pod, where the end of kubectl stops no process. On SIGINT,
+# psql cancels its query, so that the server releases the locks too.
+stop_after=(timeout --verbose --signal=INT --kill-after=5)
+
 # kube SECONDS VERB ARGUMENT...: a restore plan passes its context, because the current one may be another cluster.
 kube() { kubectl_within "$1" "$2" ${HAGEN_KUBE_CONTEXT:+"--context=$HAGEN_KUBE_CONTEXT"} "${@:3}"; }
 k() { if [ "$1" = delete ]; then kube "$limit" "$@"; else kube 90 "$@"; fi; }
@@ -258,11 +262,10 @@ aim() {
 # inside POD COMMAND...: runs a command in the PostgreSQL container, which has the passwords and keys.
 inside() {
     local pod=$1; shift
-    k exec "$pod" --container=patroni -- "$@"
+    k exec "$pod" --container=patroni -- "${stop_after[@]}" 60 "$@"
 }
-# psql has a limit of its own, because it would outlast kubectl.
 # shellcheck disable=SC2016  # expanded in the pod
-ask() { inside "$1" sh -c 'PGPASSWORD=$PATRONI_SUPERUSER_PASSWORD exec timeout --verbose 60 /usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$0"' "$2"; }
+ask() { inside "$1" sh -c 'PGPASSWORD=$PATRONI_SUPERUSER_PASSWORD exec /usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$0"' "$2"; }
 
 # PostgreSQL recognises a target time only by a later commit, and archives a WAL file only when it is full or archive_timeout ends.
 # archive_now WHERE: commits an empty transaction on the primary, closes its WAL file, and waits until the archive has that file.
@@ -289,20 +292,34 @@ unreached() {
 # Runs pgBackRest in the pod that `witness` chose. Unsets the restore options, which a newly restored pod still has.
 reader=()
 backrest() {
-    kube "$limit" exec "${reader[@]}" -- env --unset=PGBACKREST_TYPE --unset=PGBACKREST_REPO --unset=PGBACKREST_SET "${pgbackrest[@]}" "$@"
+    kube "$limit" exec "${reader[@]}" -- "${stop_after[@]}" $((limit - 30)) \
+        env --unset=PGBACKREST_TYPE --unset=PGBACKREST_REPO --unset=PGBACKREST_SET "${pgbackrest[@]}" "$@"
 }
 # moment TIME: converts to seconds. Runs in a pod, because the local `date` may not parse times.
 moment() { k exec "${reader[@]}" -- date --date="$1" +%s; }
 
-# Prints a running pod that has data. Fails if there is none.
-running() {
-    local pod
-    for pod in "${pods[@]}"; do
-        if inside "$pod" test -s /var/lib/postgresql/16/main/PG_VERSION >/dev/null 2>&1; then say "$pod"; return 0; fi
-    done
-    return 1
+# is_stopped POD: whether Kubernetes says that the member's container does not run.
+is_stopped() {
+    local state
+    state=$(k get pod "$1" --ignore-not-found --output='jsonpath={.status.containerStatuses[?(@.name=="patroni")].state.running}') &&
+        [ -z "$state" ]
 }
-# Prints the pod of the primary. Fails if there is none.
+# find_member: sets `pod` to a running pod that has data, or to nothing. `silent` lists the pods that may run, but cannot be asked.
+find_member() {
+    local candidate answer
+    pod='' silent=()
+    for candidate in "${pods[@]}"; do
+        # The answer is a word, because the exit status of `test` cannot be told from a failure of kubectl.
+        # shellcheck disable=SC2016  # expanded in the pod
+        answer=$(inside "$candidate" sh -c 'if [ -s "$0" ]; then echo data; else echo empty; fi' /var/lib/postgresql/16/main/PG_VERSION 2>/dev/null) || answer=
+        case $answer in
+            data) pod=$candidate; return 0 ;;
+            empty) ;;
+            *) is_stopped "$candidate" || silent+=("$candidate") ;;
+        esac
+    done
+}
+# Prints the pod of the primary. Fails if none answers as the primary.
 primary() {
     local pod
     for pod in "${pods[@]}"; do
@@ -356,12 +373,12 @@ looking() {
 # What the action does, for a dry run.
 steps=('list the backups')
 
-# witness POD: chooses where to read the repositories: in POD, or in an idle look job if no member runs.
+# witness POD: chooses where to read the repositories: in POD, or in an idle look job if no member answers.
 witness() {
     reader=("$1" --container=patroni)
     [ -z "$1" ] || return 0
-    would "create the job $look to read the repositories, because no member runs" "${steps[@]}"
-    say 'no member runs: a job reads the repositories'
+    would "create the job $look to read the repositories, because no member with data answers" "${steps[@]}"
+    say 'no member with data answers: a job reads the repositories'
     end_look
     borrowed=yes
     k create job "$look" --from="cronjob/$look" --dry-run=client --output=yaml |
@@ -386,7 +403,7 @@ checked() {
 # A timeline's line has the time at which it began, its parent, and the first word of the reason.
 catalog() {
     local pod info system repository archive name time timeline end segment
-    pod=$(running) || pod=
+    find_member
     witness "$pod"
     info=$(backrest --output=json info) || refuse 'the repositories cannot be read'
     if [[ $info != *'"label":"'* ]]; then
@@ -415,7 +432,7 @@ catalog() {
 look() {
     local environment pod
     steps=("restore up to $target in the job $look, in place of any earlier copy")
-    pod=$(running) || pod=
+    find_member
     checked "$pod"
     would "${steps[@]}"
     mapfile -d '' environment < <(settings pause)
@@ -518,6 +535,17 @@ save() {
     put pending "$work/pending"
 }
 
+# A member that runs has the dynamic configuration and the timeline. Going on without them would lose both.
+require_stopped_members() {
+    local pending
+    [ -n "${silent[*]}" ] || return 0
+    pending=$(recorded pending)
+    # An earlier run has saved what there was.
+    case $pending in yes | unknown) return 0 ;; esac
+    refuse "cannot tell whether a member runs in ${silent[*]}. See why with: ${pasted}exec ${silent[0]} --container=patroni -- true." \
+        "If its node is certainly off, run ${pasted}taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+}
+
 replace() {
     local environment pod waited=0 restarts pending
     k get "statefulset/$object" >/dev/null || refuse "there is no StatefulSet $object: apply it first"
@@ -525,7 +553,8 @@ replace() {
     etcd get --prefix --keys-only /hagen/store/patroni-main/ >/dev/null || refuse 'no member of etcd answers'
     steps=("stop the pool and all members of $object, and suspend its CronJobs" 'keep their volumes, and delete the claims'
         'delete the keys of the cluster from the consensus store' "restore ${pods[0]} up to $target, on a new timeline; all later writes are lost")
-    pod=$(running) || pod=
+    find_member
+    [ -n "$pod" ] || require_stopped_members
     checked "$pod"
     would "${steps[@]}"
     mapfile -d '' environment < <(settings promote)
@@ -564,7 +593,7 @@ replace() {
     if [ "$pending" = yes ]; then
         recorded dynamic > "$work/dynamic"
         [ -s "$work/dynamic" ] || fail "the ConfigMap $record does not hold the configuration any more"
-        k exec --stdin "${pods[0]}" --container=patroni -- patronictl edit-config --replace - --force < "$work/dynamic" >/dev/null ||
+        k exec --stdin "${pods[0]}" --container=patroni -- "${stop_after[@]}" 60 patronictl edit-config --replace - --force < "$work/dynamic" >/dev/null ||
             say "the previous dynamic configuration is in the ConfigMap $record: compare it with patronictl show-config"
     else
         say 'the previous dynamic configuration (patronictl edit-config) is not known: using the configuration from the files'
@@ -609,7 +638,7 @@ renew_first() {
     revision=$(k get "statefulset/$object" --output='jsonpath={.status.updateRevision}')
     running_revision=$(k get pod "${pods[0]}" --output='jsonpath={.metadata.labels.controller-revision-hash}')
     [ "$running_revision" != "$revision" ] || return 0
-    leader=$(primary) || fail 'there is no primary: check patronictl list'
+    leader=$(primary) || fail 'no member answers as the primary: check patronictl list'
     if [ "$leader" = "${pods[0]}" ] && [ "$followers" -gt 0 ]; then
         # Only a synchronous standby may take over, and there may briefly be none while a member rejoins.
         word='Quorum Standby'
@@ -621,7 +650,8 @@ renew_first() {
         done
         [ -n "$follower" ] || fail "no member is a $word: check patronictl list, then run --go-on again"
         # patronictl exits with 0 even if it is refused, so check that the primary changed.
-        said=$(kube "$limit" exec "$leader" --container=patroni -- patronictl switchover --leader "${names[0]}" --candidate "$follower" --force 2>&1) || true
+        said=$(kube "$limit" exec "$leader" --container=patroni -- "${stop_after[@]}" $((limit - 30)) \
+            patronictl switchover --leader "${names[0]}" --candidate "$follower" --force 2>&1) || true
         for ((at = 0; at < 30; at++)); do
             leader=$(primary) || leader=${pods[0]}
             [ "$leader" = "${pods[0]}" ] || break
@@ -634,9 +664,10 @@ renew_first() {
 }
 
 go_on() {
-    local leader job pending
-    leader=$(primary) || refuse 'there is no primary: run --replace first'
-    case $(inside "$leader" env) in
+    local leader variables job pending
+    leader=$(primary) || refuse 'no member answers as the primary: check patronictl list, and that --replace has finished'
+    variables=$(inside "$leader" env) || refuse "$leader does not answer"
+    case $variables in
         *PGBACKREST_TARGET=* | *PGBACKREST_TYPE=* | *PGBACKREST_TARGET_TIMELINE=*) ;;
         *) [ -n "$(recorded timeline)" ] || refuse 'nothing was replaced' ;;
     esac
@@ -664,7 +695,7 @@ work=$(mktemp -d)
 trap 'rm -rf -- "$work"; [ "$borrowed" = no ] || end_look' EXIT
 case $action in
     --list)
-        pod=$(running) || pod=
+        find_member
         witness "$pod"
         backrest info ;;
     --catalog) catalog ;;
@@ -675,6 +706,6 @@ case $action in
     --replace) replace ;;
     --go-on) go_on ;;
     --archive-now)
-        pod=$(primary) || refuse 'there is no primary: check patronictl list'
+        pod=$(primary) || refuse 'no member answers as the primary: check patronictl list'
         archive_now "$pod" ;;
 esac

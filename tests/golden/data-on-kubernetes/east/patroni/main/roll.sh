@@ -116,9 +116,13 @@ k() {
   esac
 }
 
+# "${stop_after[@]}" SECONDS COMMAND…: the limit of a command inside a pod, where the end of kubectl stops no process. On SIGINT,
+# psql cancels its query, so that the server releases the locks too.
+stop_after=(timeout --verbose --signal=INT --kill-after=5)
+
 # long_exec ARGUMENT...: kubectl exec, for a command that may take a whole step.
 long_exec() { kubectl_within $((60 + timeout)) exec "$@"; }
-ctl() { long_exec "$1" --container=patroni -- patronictl "${@:2}"; }
+ctl() { long_exec "$1" --container=patroni -- "${stop_after[@]}" $((30 + timeout)) patronictl "${@:2}"; }
 
 # This runs on the caller's host, which may have an old bash.
 [ "${BASH_VERSINFO[0]}" -gt 4 ] || [ "${BASH_VERSINFO[0]}.${BASH_VERSINFO[1]}" = 4.4 ] || fail "this is bash $BASH_VERSION; 4.4 or newer is needed"
@@ -264,7 +268,7 @@ applied_patroni_yml() { k get configmap "$config_map" --output='jsonpath={.data.
 merge_settings() {
     local status=0
     obstacle=$(applied_patroni_yml | long_exec --stdin deployment/postgres-main-settings -- \
-        /opt/hagen/settings.sh --config - "${settings_options[@]}" "$@" 2>&1) || status=$?
+        "${stop_after[@]}" $((30 + timeout)) /opt/hagen/settings.sh --config - "${settings_options[@]}" "$@" 2>&1) || status=$?
     case $status in
         0) [ -z "$obstacle" ] || say "$obstacle" ;;
         3) refuse "a setting is rejected: $obstacle" ;;
@@ -712,7 +716,7 @@ for _ in range(10):
     obstacle='DNS does not have the address of its new pod'
     found=$(k get pod "$1" --output='jsonpath={.spec.hostname}.{.spec.subdomain} {.status.podIP}') || return 1
     read -r host address <<<"$found"
-    k exec "$leader" --container=patroni -- python3 -c "$lookup" "$host" "$address" 2>/dev/null
+    k exec "$leader" --container=patroni -- "${stop_after[@]}" 50 python3 -c "$lookup" "$host" "$address" 2>/dev/null
 }
 
 switch_over() {

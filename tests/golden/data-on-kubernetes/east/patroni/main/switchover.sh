@@ -79,6 +79,10 @@ k() {
   esac
 }
 
+# "${stop_after[@]}" SECONDS COMMAND…: the limit of a command inside a pod, where the end of kubectl stops no process. On SIGINT,
+# psql cancels its query, so that the server releases the locks too.
+stop_after=(timeout --verbose --signal=INT --kill-after=5)
+
 candidate=()
 case ${1:-} in
     '') ;;
@@ -102,7 +106,7 @@ primary() {
     return 1
 }
 
-old=$(primary) || refuse 'there is no primary: check patronictl list'
+old=$(primary) || refuse 'no member answers as the primary: check patronictl list'
 found=$(k get pods --selector=app.kubernetes.io/component=pool,app.kubernetes.io/instance=postgres-main,app.kubernetes.io/name=pgbouncer,app.kubernetes.io/part-of=store --field-selector=status.phase=Running --output='jsonpath={.items[*].metadata.name}') || fail 'the pods of the pool cannot be listed'
 read -r -a pools <<<"$found"
 would "hold the clients in ${pools[*]}, for at most 45 s" "hand over from ${names[old]} to ${1:-the member that Patroni chooses}"
@@ -129,7 +133,8 @@ done
 say "clients are held in ${pools[*]}"
 sleep 2
 
-said=$(kubectl_within "$limit" exec "${pods[old]}" --container=patroni -- patronictl switchover --leader "${names[old]}" "${candidate[@]}" --force 2>&1) ||
+said=$(kubectl_within "$limit" exec "${pods[old]}" --container=patroni -- "${stop_after[@]}" $((limit - 30)) \
+    patronictl switchover --leader "${names[old]}" "${candidate[@]}" --force 2>&1) ||
     fail "Patroni did not hand over: $said"
 say "$said"
 # patronictl exits with 0 even if it is refused. A switchover with unknown status may still complete.

@@ -136,8 +136,12 @@ verify_entry() {
   snapshot "$file" || refuse "Redis could not load $file: $why"
 }
 
+# transfer_seconds PATH: the limit for a program that shows no progress. It allows ten minutes, and then 64 KiB a second.
+transfer_seconds() { du -skL "$1" | awk '{ print 600 + int($1 / 64) }'; }
+
 # A temporary server filters the snapshots. It has no TCP port, and only this account can reach its socket.
 helper_pid=
+guard_pid=
 helper() (
   unset REDISCLI_AUTH
   exec redis-cli -e -s "$work/helper.sock" "$@"
@@ -147,7 +151,23 @@ stop_helper() {
   [ -n "$helper_pid" ] || return 0
   kill -KILL "$helper_pid" 2>/dev/null || true
   wait "$helper_pid" 2>/dev/null || true
+  # The guard ends within a second of the server.
+  [ -z "$guard_pid" ] || wait "$guard_pid" || true
   helper_pid=
+  guard_pid=
+}
+
+# guard_helper SECONDS: kills the temporary server after that time, or as soon as this script has been killed. That also ends a
+# call that waits for the server. `timeout` would not do: a busy server needs SIGKILL, which `timeout` cannot pass on.
+guard_helper() {
+  left=$1
+  while [ "$left" -gt 0 ] && kill -0 $$; do
+    sleep 1
+    kill -0 "$helper_pid" || return 0
+    left=$((left - 1))
+  done
+  echo "it has not finished within ${1}s" >>"$work/helper.log" || true
+  kill -KILL "$helper_pid"
 }
 
 # become_helper OPTION…: replaces a background shell with a temporary server. A snapshot may have keys of the modules.
@@ -164,6 +184,8 @@ start_helper() {
   ln -sf "$(realpath "$1")" "$2/part.rdb"
   become_helper --dir "$2" </dev/null >"$work/helper.log" 2>&1 &
   helper_pid=$!
+  guard_helper "$(transfer_seconds "$1")" </dev/null >/dev/null 2>&1 &
+  guard_pid=$!
   until helper dbsize </dev/null >/dev/null 2>&1; do
     kill -0 "$helper_pid" 2>/dev/null || refuse "a temporary redis-server could not load $1: $(tail -n 3 "$work/helper.log")"
     sleep 0.2
@@ -235,7 +257,7 @@ extract_slots() {
 # and nine bytes of trailer, so the records of several snapshots can follow each other.
 append_part() {
   start_helper "$1" "$2"
-  kept=$(keep_slots <"$work/shared") || refuse "cannot filter $1"
+  kept=$(keep_slots <"$work/shared") || refuse "cannot filter $1: $(tail -n 3 "$work/helper.log")"
   used=$(helper_memory)
   [ -n "$used" ] || refuse "the temporary redis-server has stopped: $(tail -n 3 "$work/helper.log")"
   extracted_memory=$((extracted_memory + used))
@@ -243,7 +265,7 @@ append_part() {
   if [ -s "$2/extracted.rdb" ]; then
     first_byte=10
     # Every shard has the same function libraries, and Redis refuses to load a library twice.
-    helper function flush </dev/null >/dev/null
+    helper function flush </dev/null >/dev/null || refuse "cannot filter $1: $(tail -n 3 "$work/helper.log")"
   fi
   helper save </dev/null >/dev/null || refuse "cannot write to $2: $(tail -n 3 "$work/helper.log")"
   stop_helper

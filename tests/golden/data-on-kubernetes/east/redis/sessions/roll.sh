@@ -96,12 +96,12 @@ refuse() {
 
 # The declared nodes: the name, and the digest in the annotations of its objects.
 declared() {
-  echo redis-sessions-0 68c121638b
-  echo redis-sessions-1 ae48e05de1
-  echo redis-sessions-2 b170c17390
-  echo redis-sessions-3 3fefe33251
-  echo redis-sessions-4 e8f1450a02
-  echo redis-sessions-5 14230f4d51
+  echo redis-sessions-0 31a07f4a10
+  echo redis-sessions-1 c192ceb3c2
+  echo redis-sessions-2 985094d782
+  echo redis-sessions-3 53beebc44f
+  echo redis-sessions-4 9018f1f108
+  echo redis-sessions-5 bb116fb1b8
 }
 declared_digest() { declared | awk -v name="$1" '$1 == name { print $2 }'; }
 nodes=$(declared | cut -d ' ' -f 1)
@@ -551,10 +551,10 @@ restart_outdated() {
 
 # await_bootstrap_job: the Job of the apply adds nodes too. If it takes longer than a minute, reshard.sh tells why.
 await_bootstrap_job() {
-  active=$(k get job redis-sessions-bootstrap-b27675c40e --ignore-not-found -o 'jsonpath={.status.active}')
+  active=$(k get job redis-sessions-bootstrap-ad1f4bcd1d --ignore-not-found -o 'jsonpath={.status.active}')
   [ "${active:-0}" != 0 ] || return 0
   say 'waiting for the bootstrap Job'
-  k wait --for=condition=Complete --timeout=60s job/redis-sessions-bootstrap-b27675c40e >/dev/null 2>&1 || true
+  k wait --for=condition=Complete --timeout=60s job/redis-sessions-bootstrap-ad1f4bcd1d >/dev/null 2>&1 || true
 }
 
 # has_no_own_data NODE: succeeds if the node has no key, or has never had a volume.
@@ -586,7 +586,7 @@ delete_node() {
 # leftovers: prints the disruption budgets of removed shards, and the bootstrap Jobs of earlier applies.
 leftovers() {
   objects=$(k get poddisruptionbudgets --selector "$selector" -o name && k get jobs --selector app.kubernetes.io/component=job,app.kubernetes.io/instance=redis-sessions,app.kubernetes.io/name=redis,app.kubernetes.io/part-of=store -o name) || return 1
-  say "$objects" | awk -F- -v shards=3 -v current=job.batch/redis-sessions-bootstrap-b27675c40e '
+  say "$objects" | awk -F- -v shards=3 -v current=job.batch/redis-sessions-bootstrap-ad1f4bcd1d '
     /^poddisruptionbudget.*-shard-[0-9]+$/ && $NF >= shards || /^job.*-bootstrap-[0-9a-f]+$/ && $0 != current'
 }
 
