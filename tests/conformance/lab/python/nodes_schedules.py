@@ -28,6 +28,7 @@ NAMED = {
     },
     "redis": {
         "power cut during a resharding": "remove-shard 2 power:primary 30",
+        "power cut while a shard is added": "add-shard 2 power:primary 20",
         "lost volume": "store-refuses 5 lose-volume:primary 20",
     },
     "valkey": {

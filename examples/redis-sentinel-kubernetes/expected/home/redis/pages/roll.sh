@@ -456,6 +456,12 @@ keep_lease() {
   done
 }
 
+# has_finished: kubectl can exit with 0 when the pod's node loses power, so only the pod's own word counts.
+has_finished() {
+  # shellcheck disable=SC2016  # the pod expands the command
+  [ "$(in_first_pod 60 sh -c 'cat "$0" && rm "$0"' "$directory.result" </dev/null 2>/dev/null)" = finished ]
+}
+
 # interrupt STATUS: ends this script together with the one in the pod.
 interrupt() {
   kill "$remote" 2>/dev/null || true
@@ -474,7 +480,7 @@ reshard() {
   done
   kubectl --namespace cache exec "$first_node-0" -c redis -- \
     env "HAGEN_WAIT=$limit" "HAGEN_LEASE=$directory/lease" \
-    sh -c 'trap "rm -r $0" EXIT; touch "$HAGEN_LEASE"; sh "$0/reshard.sh" "$@"' "$directory" "$@" &
+    sh -c 'trap "rm -r $0" EXIT; touch "$HAGEN_LEASE"; sh "$0/reshard.sh" "$@" && echo finished >"$0.result"' "$directory" "$@" &
   remote=$!
   trap 'interrupt 129' HUP
   trap 'interrupt 130' INT
@@ -483,6 +489,10 @@ reshard() {
   trap - HUP INT TERM
   remote_status=0
   wait "$remote" || remote_status=$?
+  if [ "$remote_status" = 0 ] && ! has_finished; then
+    say "the pod $first_node-0 has not confirmed that it has finished. When it runs, run this script again." >&2
+    remote_status=1
+  fi
   # kubectl may have lost its connection to a script that still runs.
   [ "$remote_status" = 0 ] || end_lease
   return "$remote_status"
