@@ -45,6 +45,24 @@ fn an_unrated_change_counts_as_the_highest_risk_in_every_format() {
 }
 
 #[test]
+fn the_change_from_patronis_name_to_its_address_is_rated() {
+    let shell = with_tree(include_str!("../../examples/guides/change/blueprint.yaml"));
+    let members = "out/home/kubernetes/postgres-main.yaml";
+    let variable = "            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+";
+    shell.edit(members, variable, "");
+    shell.edit(members, "$(POD_IP):8008", "$(POD_NAME).postgres-main-members:8008");
+    shell
+        .run("diff b.yaml --against out --max-risk brief-outage")
+        .exits(0)
+        .prints("POD_IP")
+        .lacks("not rated");
+}
+
+#[test]
 fn only_the_named_changes_are_accepted() {
     let shell = tree_with_unknown_fields();
     shell.run(&format!("{GATE} --accept-unrated spec.alpha")).exits(1);

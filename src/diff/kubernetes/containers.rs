@@ -212,6 +212,8 @@ fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> O
         // etcd reads it only without data. A fixed `existing` would let an empty member start under its former id.
         "ETCD_INITIAL_CLUSTER_STATE" if field.after != "existing" => restart,
         "BIN" | "SOURCES" | "PUSH" | "MONITORING_PASSWORD" => restart,
+        // Only PATRONI_RESTAPI_CONNECT_ADDRESS uses it.
+        "POD_IP" if field.item_of("containers") == Some("patroni") => restart,
         _ if name.starts_with("METRIC_") || name.ends_with("_CONNECT_ADDRESS") => restart,
         // The configuration that uses a new credential has a rating of its own.
         _ if is_new && field.after["valueFrom"]["secretKeyRef"].is_object() => restart,
