@@ -183,6 +183,17 @@ fn cancel_prints_the_sql_if_no_pod_reaches_the_source() {
 }
 
 #[test]
+fn a_broken_stream_does_not_count_as_an_opened_source() {
+    let shell = frozen_migration();
+    shell.write("breaks", "thaw");
+    run_step(&shell, "cancel")
+        .exits(1)
+        .prints("the pod has not confirmed")
+        .prints("ALTER DATABASE \"shop\" RESET default_transaction_read_only;");
+    assert_eq!(changes(&shell), "");
+}
+
+#[test]
 fn a_database_that_a_probe_logs_in_to_stays_open_and_the_record_says_so() {
     let cases = [
         (r#"["sh","-c","exec pg_isready -U shop -d shop"]"#, true),

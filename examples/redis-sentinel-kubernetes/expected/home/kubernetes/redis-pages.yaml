@@ -4108,7 +4108,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-pages-bootstrap-a9517e5e79
+  name: redis-pages-bootstrap-a54d35c445
   namespace: cache
   labels:
     app.kubernetes.io/component: job

@@ -4732,7 +4732,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-sessions-bootstrap-ad1f4bcd1d
+  name: redis-sessions-bootstrap-4fa8e7f594
   namespace: store
   labels:
     app.kubernetes.io/component: job

@@ -557,10 +557,10 @@ restart_outdated() {
 
 # await_bootstrap_job: the Job of the apply adds nodes too. If it takes longer than a minute, reshard.sh tells why.
 await_bootstrap_job() {
-  active=$(k get job redis-pages-bootstrap-a9517e5e79 --ignore-not-found -o 'jsonpath={.status.active}')
+  active=$(k get job redis-pages-bootstrap-a54d35c445 --ignore-not-found -o 'jsonpath={.status.active}')
   [ "${active:-0}" != 0 ] || return 0
   say 'waiting for the bootstrap Job'
-  k wait --for=condition=Complete --timeout=60s job/redis-pages-bootstrap-a9517e5e79 >/dev/null 2>&1 || true
+  k wait --for=condition=Complete --timeout=60s job/redis-pages-bootstrap-a54d35c445 >/dev/null 2>&1 || true
 }
 
 # has_no_own_data NODE: succeeds if the node is a replica, or has never had a volume.
@@ -588,7 +588,7 @@ delete_node() {
 # leftovers: prints the disruption budgets of removed shards, and the bootstrap Jobs of earlier applies.
 leftovers() {
   objects=$(k get poddisruptionbudgets --selector "$selector" -o name && k get jobs --selector app.kubernetes.io/component=job,app.kubernetes.io/instance=redis-pages,app.kubernetes.io/name=redis,app.kubernetes.io/part-of=cache -o name) || return 1
-  say "$objects" | awk -F- -v shards=1 -v current=job.batch/redis-pages-bootstrap-a9517e5e79 '
+  say "$objects" | awk -F- -v shards=1 -v current=job.batch/redis-pages-bootstrap-a54d35c445 '
     /^poddisruptionbudget.*-shard-[0-9]+$/ && $NF >= shards || /^job.*-bootstrap-[0-9a-f]+$/ && $0 != current'
 }
 

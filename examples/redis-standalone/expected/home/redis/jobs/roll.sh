@@ -420,9 +420,10 @@ check_memory() {
     "Raise \`memory\` and apply again before a drain restarts the pod. If you need fewer keys, delete them and run this script again."
 }
 
+# save_data: only the server's answer counts, because kubectl can exit with 0 if its stream breaks.
 save_data() {
   say "waiting until $name-0 has saved its data"
-  kubectl_within $((60 + limit)) exec "$name-0" -c redis -- timeout "$limit" sh /scripts/cli.sh save >/dev/null
+  [ "$(kubectl_within $((60 + limit)) exec "$name-0" -c redis -- timeout "$limit" sh /scripts/cli.sh save)" = OK ]
 }
 
 # --- 1. Check. Flux applies nothing until the volume has grown, so the check of the apply may have to wait for step 2.

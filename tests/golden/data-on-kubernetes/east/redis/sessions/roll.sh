@@ -561,10 +561,10 @@ restart_outdated() {
 
 # await_bootstrap_job: the Job of the apply adds nodes too. If it takes longer than a minute, reshard.sh tells why.
 await_bootstrap_job() {
-  active=$(k get job redis-sessions-bootstrap-ad1f4bcd1d --ignore-not-found -o 'jsonpath={.status.active}')
+  active=$(k get job redis-sessions-bootstrap-4fa8e7f594 --ignore-not-found -o 'jsonpath={.status.active}')
   [ "${active:-0}" != 0 ] || return 0
   say 'waiting for the bootstrap Job'
-  k wait --for=condition=Complete --timeout=60s job/redis-sessions-bootstrap-ad1f4bcd1d >/dev/null 2>&1 || true
+  k wait --for=condition=Complete --timeout=60s job/redis-sessions-bootstrap-4fa8e7f594 >/dev/null 2>&1 || true
 }
 
 # has_no_own_data NODE: succeeds if the node has no key, or has never had a volume.
@@ -596,7 +596,7 @@ delete_node() {
 # leftovers: prints the disruption budgets of removed shards, and the bootstrap Jobs of earlier applies.
 leftovers() {
   objects=$(k get poddisruptionbudgets --selector "$selector" -o name && k get jobs --selector app.kubernetes.io/component=job,app.kubernetes.io/instance=redis-sessions,app.kubernetes.io/name=redis,app.kubernetes.io/part-of=store -o name) || return 1
-  say "$objects" | awk -F- -v shards=3 -v current=job.batch/redis-sessions-bootstrap-ad1f4bcd1d '
+  say "$objects" | awk -F- -v shards=3 -v current=job.batch/redis-sessions-bootstrap-4fa8e7f594 '
     /^poddisruptionbudget.*-shard-[0-9]+$/ && $NF >= shards || /^job.*-bootstrap-[0-9a-f]+$/ && $0 != current'
 }
 
