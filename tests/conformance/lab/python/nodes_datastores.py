@@ -195,6 +195,12 @@ class RedisCluster(Redis):
         script = 'REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password) timeout 5 redis-cli --user operator "$@"'
         return self.system.kubectl("exec", pod, "--container=redis", "--", "sh", "-c", script, "-", *command)
 
+    def slot_shares(self):
+        """The number of slots of each primary that has some."""
+        nodes = [line.split() for line in self.ask(self.pods()[0]["name"], "cluster", "nodes").splitlines()]
+        owned = ([[int(slot) for slot in span.split("-")] for span in node[8:] if not span.startswith("[")] for node in nodes)
+        return [sum(span[-1] - span[0] + 1 for span in spans) for spans in owned if spans]
+
     def stranded_replica(self):
         """A replica that does not take over, although its primary has failed."""
         for pod in self.pods():

@@ -9,13 +9,14 @@ import subprocess
 import nodes_api
 import nodes_processes
 from nodes_api import CLUSTER, call, run
-from nodes_system import PATIENCE
+from nodes_system import PATIENCE, expect
 from nodes_volumes import FILLABLE_SIZE
 from postgres import Failure, say, wait
 
 # The packets to each service. lab/real-nodes/cluster has these addresses.
 PACKETS = {"store": "ip daddr 192.0.2.10 tcp dport 443", "dns": "meta l4proto { tcp, udp } th dport 53", "api": "tcp dport 6443"}
 VERDICTS = {"refuses": "reject", "hangs": "drop"}
+SLOTS = 16384
 
 
 class Event:
@@ -211,6 +212,19 @@ class Roll(Event):
         if self.process.returncode:
             self.system.wait_until_ready()
             self.system.run(self.datastore.script)
+        self.check_result()
+
+    def check_result(self):
+        """A script that exits with 0 must have done its work."""
+        statefulsets = self.system.objects("statefulsets", "apis/apps/v1")
+        revisions = {statefulset["metadata"]["name"]: statefulset["status"]["updateRevision"] for statefulset in statefulsets}
+        outdated = [
+            pod["metadata"]["name"]
+            for pod in self.system.objects("pods")
+            for owner in pod["metadata"].get("ownerReferences", [])
+            if owner["kind"] == "StatefulSet" and pod["metadata"]["labels"]["controller-revision-hash"] != revisions.get(owner["name"])
+        ]
+        expect(not outdated, "roll.sh has left no outdated pod", outdated)
 
 
 class Reshard(Roll):
@@ -230,6 +244,12 @@ class Reshard(Roll):
 
     def edit(self):
         self.set_shards(self.after)
+
+    def check_result(self):
+        super().check_result()
+        shares = self.datastore.slot_shares()
+        is_even = len(shares) == self.after and sum(shares) == SLOTS and max(shares) - min(shares) <= 1
+        expect(is_even, f"roll.sh has spread the slots evenly over {self.after} shards", shares)
 
     def clean_up(self):
         if self.after != 3:
