@@ -14,7 +14,7 @@ mod sweep;
 
 pub(crate) use recording::{Recording, run_once, with_tree};
 pub use shell::{RunResult, Shell, hagen_command};
-pub(crate) use sweep::{is_full_sweep, sample};
+pub(crate) use sweep::{is_full_sweep, list_as_sweep, sample};
 
 /// Whether to rewrite the expected files. In CI that would make every comparison pass.
 pub fn is_blessing() -> bool {

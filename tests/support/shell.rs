@@ -5,8 +5,6 @@ use std::process::{Command, Output, Stdio};
 
 use tempfile::TempDir;
 
-use super::is_full_sweep;
-
 /// A day on which the waivers of the shipped blueprints hold.
 const TODAY: &str = "2027-01-01";
 
@@ -27,8 +25,8 @@ pub fn hagen_command<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Comman
         .args(arguments)
         .env_remove("NO_COLOR")
         .env("RUST_LIB_BACKTRACE", "0");
-    // The tests already use every core, so more threads would only spin. A full sweep keeps them, to find races.
-    if !is_full_sweep() {
+    // The tests use every core already, so more threads would only spin. CI and full sweeps keep them, to find races.
+    if ["HAGEN_SWEEP", "HAGEN_SWEEP_LIST"].map(std::env::var_os) == [None, None] {
         command.env("RAYON_NUM_THREADS", "1");
     }
     command

@@ -4,7 +4,7 @@ use hagen::blueprint::units::Duration;
 use regex_lite::Regex;
 use serde_json::Value;
 
-use super::generator::{Cell, SAMPLES, Sample};
+use super::generator::{Cell, Sample, samples};
 use super::{Tally, entries, severity};
 use crate::assess::list;
 use crate::support::Shell;
@@ -157,10 +157,10 @@ fn compare_findings(tally: &mut Tally, sample: &'static Sample) {
 #[test]
 fn all_commands_print_the_same_figure() {
     let mut tally = Tally::default();
-    for sample in SAMPLES.all() {
+    for sample in samples().all() {
         compare_findings(&mut tally, sample);
     }
-    for sample in &SAMPLES.mixed {
+    for sample in &samples().mixed {
         let shell = sample.draft.shell().render();
         compare_recorded_times(&mut tally, sample, &shell);
         compare_what_ifs(&mut tally, sample, &shell);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::Tally;
-use super::generator::{SAMPLES, Sample};
+use super::generator::{Sample, samples};
 use crate::assess::list;
 use crate::support::Shell;
 
@@ -40,7 +40,7 @@ fn no_constant_creates_a_copy() {
     assert!(names.contains(&"region-lag"), "{table}");
     let mut tally = Tally::default();
     let mut seen = BTreeSet::new();
-    for sample in SAMPLES.all() {
+    for sample in samples().all() {
         let missing = missing_copies(sample);
         if missing.is_empty() || !seen.insert(missing.clone()) {
             continue;

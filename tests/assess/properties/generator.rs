@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::assess::list;
 use crate::support::parse_upgraded;
-use crate::support::{Shell, is_full_sweep, sample};
+use crate::support::{Shell, is_full_sweep, list_as_sweep, sample};
 
 pub(super) fn read_table<T: DeserializeOwned>(name: &str) -> T {
     let path = format!("{}/tests/assess/properties/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
@@ -270,8 +270,12 @@ pub(crate) fn sample_generated<T>(cases: Vec<T>, step: usize) -> Vec<T> {
     }
 }
 
-pub(super) static SAMPLES: LazyLock<Samples> = LazyLock::new(|| {
-    let mut samples = Samples::default();
-    seeds().for_each(|seed| samples.add_seed(seed));
-    samples
-});
+pub(super) fn samples() -> &'static Samples {
+    static SAMPLES: LazyLock<Samples> = LazyLock::new(|| {
+        let mut samples = Samples::default();
+        seeds().for_each(|seed| samples.add_seed(seed));
+        samples
+    });
+    list_as_sweep();
+    &SAMPLES
+}

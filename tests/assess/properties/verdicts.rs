@@ -6,7 +6,7 @@ use hagen::diagnostics::Place;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::generator::{Cell, SAMPLES, Sample, read_table, runs_all_generated};
+use super::generator::{Cell, Sample, read_table, runs_all_generated, samples};
 use super::{Tally, entries, severity};
 use crate::assess::list;
 
@@ -35,7 +35,7 @@ fn written_targets<'a>(prefix: &str, value: &'a Value) -> Vec<(String, &'a str)>
 #[test]
 fn every_written_target_is_judged_or_listed() {
     let mut tally = Tally::default();
-    for sample in SAMPLES.all() {
+    for sample in samples().all() {
         let figures = sample.cells().into_iter().flat_map(Cell::figures);
         let judged: BTreeSet<&str> = figures
             .filter_map(|(_, figure)| figure["target"]["source"].as_str())
@@ -66,7 +66,7 @@ fn every_written_target_is_judged_or_listed() {
 fn everything_that_keeps_data_has_a_loss_wherever_it_is_hit() {
     const SECTIONS: [&str; 6] = ["postgres", "redis", "brokers", "storage", "stores", "services"];
     let mut tally = Tally::default();
-    for sample in SAMPLES.all() {
+    for sample in samples().all() {
         let cells = sample.cells();
         for section in SECTIONS {
             let is_store = section != "services";
@@ -112,7 +112,7 @@ struct BrokenRecovery {
 fn no_scenario_holds_while_a_finding_says_that_it_cannot() {
     let table: BTreeMap<String, BrokenRecovery> = read_table("findings");
     let mut tally = Tally::default();
-    for sample in SAMPLES.all() {
+    for sample in samples().all() {
         let cells = sample.cells();
         for finding in &sample.findings {
             let Some(broken) = table
@@ -150,7 +150,7 @@ fn no_scenario_holds_while_a_finding_says_that_it_cannot() {
 #[test]
 fn a_caller_is_never_better_off_than_its_dependency() {
     let mut tally = Tally::default();
-    for sample in SAMPLES.all() {
+    for sample in samples().all() {
         let cells = sample.cells();
         for (name, service) in entries(&sample.draft.fields["services"]) {
             let caller = format!("services.{name}");
@@ -193,9 +193,9 @@ fn figures_by_key(sample: &Sample) -> BTreeMap<[&str; 4], &Value> {
 #[test]
 fn removing_a_protection_never_improves_a_verdict() {
     let mut tally = Tally::default();
-    for (at, edit, weaker) in &SAMPLES.weakened {
+    for (at, edit, weaker) in &samples().weakened {
         let after = figures_by_key(weaker);
-        for (key, before) in figures_by_key(&SAMPLES.sound[*at]) {
+        for (key, before) in figures_by_key(&samples().sound[*at]) {
             // What is removed cannot fail any more.
             if !after.keys().any(|other| other[..2] == key[..2]) {
                 continue;
