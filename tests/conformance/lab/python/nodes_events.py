@@ -3,6 +3,7 @@
 `start` returns when the event has taken effect, and `end` undoes it. `finish` runs when all faults have ended.
 """
 import os
+import re
 import signal
 import subprocess
 
@@ -180,8 +181,8 @@ class Backup(Event):
 class Roll(Event):
     """An edit restarts every instance. A script may fail, but it must end, and its next run must finish the work."""
 
-    # The script prints this when its work is under way.
-    progress = "restart"
+    # The script prints this when its work is under way. Redis's script restarts a node, and Patroni's replaces a pod.
+    progress = re.compile("restart|replacing the pod")
 
     def __init__(self, datastore):
         super().__init__(datastore)
@@ -197,7 +198,7 @@ class Roll(Event):
         if self.datastore.script:
             with self.log.open("w") as log:
                 self.process = subprocess.Popen([self.datastore.script], cwd=self.system.directory, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-            wait("roll.sh is at work", PATIENCE, lambda: self.progress in self.log.read_text() or self.process.poll() is not None)
+            wait("roll.sh is at work", PATIENCE, lambda: self.progress.search(self.log.read_text()) or self.process.poll() is not None)
             if self.process.poll() is not None:
                 raise Failure(f"roll.sh ends before the fault:\n{self.log.read_text()}")
 
@@ -228,7 +229,7 @@ class Roll(Event):
 
 
 class Reshard(Roll):
-    progress = "moved"
+    progress = re.compile("moved")
 
     def __init__(self, datastore, before, after):
         super().__init__(datastore)
