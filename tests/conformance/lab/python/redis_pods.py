@@ -99,11 +99,17 @@ class Pods:
         run("ip", "link", "set", "pods", "up")
         self.answer()
 
+    def next_address(self):
+        """The address of the next pod that starts."""
+        number = self.counter + 1
+        return f"10.77.{number // 250}.{number % 250 + 2}"
+
     def attach(self, pod):
         """A network namespace with a new address, as the pod gets one with every start."""
         self.detach(pod)
+        address = self.next_address()
         self.counter += 1
-        number, address = self.counter, f"10.77.{self.counter // 250}.{self.counter % 250 + 2}"
+        number = self.counter
         run("ip", "netns", "add", pod)
         run("ip", "link", "add", f"v{number}", "type", "veth", "peer", "name", "eth0", "netns", pod)
         run("ip", "link", "set", f"v{number}", "master", "pods", "up")

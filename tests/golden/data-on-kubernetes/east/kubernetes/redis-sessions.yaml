@@ -184,6 +184,28 @@ data:
     }
     rejoin &
 
+    # A replica that hears of its primary's new address from a third node notes the address, but goes on connecting to the old one.
+    # That can happen whenever the primary restarts, so this loop never ends. The server refuses the command if a failover has
+    # changed the role of either node in the meantime.
+    follow_primary() {
+      while sleep 5; do
+        dialed=$(self info replication | tr -d '\r' | awk '
+          sub(/^master_host:/, "") { host = $0 }
+          $0 == "master_link_status:down" { print host }')
+        [ -n "$dialed" ] || continue
+        self cluster nodes | awk '
+          $3 ~ /myself/ { primary = $4 }
+          $3 !~ /fail|noaddr/ { sub(/:[0-9]*@.*/, "", $2); address[$1] = $2 }
+          END { if (primary in address) print primary, address[primary] }' >/tmp/primary
+        read -r primary address </tmp/primary || continue
+        if [ "$address" != "$dialed" ]; then
+          echo "follow_primary: the primary has moved from $dialed to $address"
+          self cluster replicate "$primary" >/dev/null || true
+        fi
+      done
+    }
+    follow_primary &
+
     # is_unused: succeeds unless this node has slots, a primary or a replica. Slots begin at field 9.
     is_unused() {
       self cluster nodes | awk '
@@ -2627,7 +2649,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '31a07f4a10'
+    hagen.dev/rendered-digest: '47c7d49649'
 data:
   redis.conf: |
     # redis-sessions-0, primary of shard 0 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -2753,7 +2775,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '31a07f4a10'
+    hagen.dev/rendered-digest: '47c7d49649'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -2785,7 +2807,7 @@ spec:
         topology.kubernetes.io/zone: east-a
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: b94de3b7d6
+        hagen.dev/configuration: '20a68b3dd7'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -2980,7 +3002,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: c192ceb3c2
+    hagen.dev/rendered-digest: a08e067775
 data:
   redis.conf: |
     # redis-sessions-1, primary of shard 1 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -3106,7 +3128,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: c192ceb3c2
+    hagen.dev/rendered-digest: a08e067775
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3138,7 +3160,7 @@ spec:
         topology.kubernetes.io/zone: east-b
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: f0a5dedf91
+        hagen.dev/configuration: '667bfcd95d'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -3333,7 +3355,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '985094d782'
+    hagen.dev/rendered-digest: '4bc9e9d72f'
 data:
   redis.conf: |
     # redis-sessions-2, primary of shard 2 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -3459,7 +3481,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '985094d782'
+    hagen.dev/rendered-digest: '4bc9e9d72f'
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3491,7 +3513,7 @@ spec:
         topology.kubernetes.io/zone: east-c
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '73df322c04'
+        hagen.dev/configuration: '238ece3bb4'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -3686,7 +3708,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '53beebc44f'
+    hagen.dev/rendered-digest: ea3680a660
 data:
   redis.conf: |
     # redis-sessions-3, replica of shard 0 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -3812,7 +3834,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '53beebc44f'
+    hagen.dev/rendered-digest: ea3680a660
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -3844,7 +3866,7 @@ spec:
         topology.kubernetes.io/zone: east-b
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '3e1791051e'
+        hagen.dev/configuration: a57b75fb0b
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -4039,7 +4061,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: '9018f1f108'
+    hagen.dev/rendered-digest: fe986a96b3
 data:
   redis.conf: |
     # redis-sessions-4, replica of shard 1 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -4165,7 +4187,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: '9018f1f108'
+    hagen.dev/rendered-digest: fe986a96b3
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -4197,7 +4219,7 @@ spec:
         topology.kubernetes.io/zone: east-c
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '85036c1efd'
+        hagen.dev/configuration: '25ff411e10'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -4392,7 +4414,7 @@ metadata:
     hagen.dev/epoch: '0'
     argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
     kustomize.toolkit.fluxcd.io/prune: disabled
-    hagen.dev/rendered-digest: bb116fb1b8
+    hagen.dev/rendered-digest: efcfe1f326
 data:
   redis.conf: |
     # redis-sessions-5, replica of shard 2 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -4518,7 +4540,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     # Shows roll.sh whether the API server has accepted this version of the StatefulSet.
-    hagen.dev/rendered-digest: bb116fb1b8
+    hagen.dev/rendered-digest: efcfe1f326
 spec:
   replicas: 1
   serviceName: redis-sessions-nodes
@@ -4550,7 +4572,7 @@ spec:
         topology.kubernetes.io/zone: east-a
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: a04a468b88
+        hagen.dev/configuration: '5210d8b52e'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.

@@ -96,12 +96,12 @@ refuse() {
 
 # The declared nodes: the name, and the digest in the annotations of its objects.
 declared() {
-  echo redis-sessions-0 31a07f4a10
-  echo redis-sessions-1 c192ceb3c2
-  echo redis-sessions-2 985094d782
-  echo redis-sessions-3 53beebc44f
-  echo redis-sessions-4 9018f1f108
-  echo redis-sessions-5 bb116fb1b8
+  echo redis-sessions-0 47c7d49649
+  echo redis-sessions-1 a08e067775
+  echo redis-sessions-2 4bc9e9d72f
+  echo redis-sessions-3 ea3680a660
+  echo redis-sessions-4 fe986a96b3
+  echo redis-sessions-5 efcfe1f326
 }
 declared_digest() { declared | awk -v name="$1" '$1 == name { print $2 }'; }
 nodes=$(declared | cut -d ' ' -f 1)
