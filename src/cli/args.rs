@@ -26,6 +26,7 @@ use crate::render::Family;
 use crate::report::{DiffFormat, LIMIT};
 use crate::state::{HAGEN, LiveKind};
 
+pub(crate) use check::BasePolicy;
 pub(crate) use check::{Check, Own, parse_check_format};
 
 /// hagen turns one YAML file into the configuration that your recovery objectives need.
@@ -346,7 +347,7 @@ pub struct Render {
 }
 
 /// Arguments of `diff`.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 #[command(override_usage = "hagen diff [OPTIONS] [FILE]...\n       \
                             hagen diff [OPTIONS] --files [PATH]... --against git:REVISION")]
 pub struct Diff {
@@ -361,6 +362,9 @@ pub struct Diff {
     /// of a file: `us-east-1=dump.yaml`, `us-east-1/patroni-main=config.json`.
     #[arg(long, num_args = 1.., value_name = "PATH")]
     pub against: Vec<String>,
+    /// Print the names of the blueprint's environments, one on each line, and compare nothing.
+    #[arg(long, conflicts_with = "paths")]
+    pub list_environments: bool,
     /// Query the running systems of these kinds. Default: all that have an address in the blueprint or in `--endpoint`. hagen changes
     /// nothing: it sends each apply to Kubernetes as a dry run.
     #[arg(long, value_enum, num_args = 0.., value_delimiter = ',', value_name = "KIND")]
@@ -435,9 +439,20 @@ pub struct Diff {
     /// The hand-written manifests that take the place of a blueprint.
     #[command(flatten)]
     pub(crate) manifests: manifests::ManifestArgs,
+    /// The output directory that the configuration names for the environment.
+    #[arg(skip)]
+    pub(crate) output: Option<PathBuf>,
+    /// The arguments before a configuration completed them.
+    #[arg(skip)]
+    pub(crate) typed: Option<Box<Self>>,
 }
 
 impl Diff {
+    /// The sources of `--against` that are revisions.
+    pub(crate) fn git_sources(&self) -> impl Iterator<Item = &String> {
+        self.against.iter().filter(|source| source.starts_with("git:"))
+    }
+
     /// The field manager that applies the objects.
     pub(crate) fn manager(&self) -> &str {
         self.field_manager.as_deref().unwrap_or(HAGEN)

@@ -13,6 +13,8 @@ pub struct Excluded {
     patterns: Option<Gitignore>,
     /// Further files and directories, as absolute paths.
     paths: Vec<PathBuf>,
+    /// If set, a path is left out only if these exclusions cover it too.
+    limit: Option<Box<Self>>,
 }
 
 impl Excluded {
@@ -35,7 +37,7 @@ impl Excluded {
             .build()
             .map(|patterns| Self {
                 patterns: Some(patterns),
-                paths: Vec::new(),
+                ..Self::default()
             })
             .map_err(|error| error.to_string())
     }
@@ -45,8 +47,21 @@ impl Excluded {
         self.paths.push(normalize(path));
     }
 
+    /// The files and directories of [`Self::add_path`].
+    pub(crate) fn added_paths(&self) -> &[PathBuf] {
+        &self.paths
+    }
+
+    /// Leaves out only what `other` leaves out too.
+    pub(crate) fn limit_to(&mut self, other: Self) {
+        self.limit = Some(Box::new(other));
+    }
+
     /// Whether a path is left out, or lies in a directory that is.
     pub(crate) fn has(&self, path: &Path) -> bool {
+        if self.limit.as_ref().is_some_and(|limit| !limit.has(path)) {
+            return false;
+        }
         if self.paths.iter().any(|own| normalize(path).starts_with(own)) {
             return true;
         }
@@ -89,6 +104,14 @@ impl ExcludedNames {
             names: names.map_or_else(|| DEFAULT_NAMES.map(str::to_owned).to_vec(), <[String]>::to_vec),
             roots: roots.iter().chain(&here).map(|root| normalize(root)).collect(),
         }
+    }
+
+    /// The names that both settings leave out.
+    pub(crate) fn shared_names(one: Option<&[String]>, other: Option<&[String]>) -> Vec<String> {
+        let others = Self::new(other, &[]).names;
+        let mut names = Self::new(one, &[]).names;
+        names.retain(|name| others.contains(name));
+        names
     }
 
     /// Returns the name, unless it is a path or a pattern.

@@ -44,13 +44,17 @@ pub(crate) fn list_files(named: &[PathBuf]) -> Vec<PathBuf> {
     files
 }
 
+/// Whether a file in a named directory counts as a part of the blueprint.
+pub(crate) fn is_blueprint_name(file: &Path) -> bool {
+    file.extension().is_some_and(|e| e == "yaml" || e == "yml") && !config_name::matches(file)
+}
+
 fn list_directory(directory: &Path) -> Result<Vec<PathBuf>, Failure> {
     let failed = |error: std::io::Error| Failure::from_io("read", directory, &error);
     let mut files = Vec::new();
     for entry in std::fs::read_dir(directory).map_err(failed)? {
         let path = entry.map_err(failed)?.path();
-        if path.extension().is_some_and(|e| e == "yaml" || e == "yml") && path.is_file() && !config_name::matches(&path)
-        {
+        if is_blueprint_name(&path) && path.is_file() {
             files.push(path);
         }
     }

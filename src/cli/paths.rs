@@ -14,6 +14,13 @@ pub(crate) fn is_same_file(one: &Path, other: &Path) -> bool {
     real(one) == real(other)
 }
 
+/// The `current` paths, followed by those of the `former` paths that lie outside them.
+pub(crate) fn join_lists<'a>(current: &[PathBuf], former: impl Iterator<Item = &'a PathBuf>) -> Vec<PathBuf> {
+    let covered = current.iter().map(|path| normalize(path)).collect();
+    let further = former.filter(|path| !is_within(path, &covered));
+    current.iter().cloned().chain(further.cloned()).collect()
+}
+
 /// The name of a file from the top of its repository, by which a forge finds it; the given one where it lies in none.
 pub(crate) fn in_repository(name: &str) -> String {
     if name == "-" {

@@ -164,6 +164,8 @@ pub struct Waived {
     pub owner: String,
     /// The last day on which it holds.
     pub until: String,
+    /// Recognises the waiver in another revision, whatever its line number is there.
+    pub(crate) key: String,
 }
 
 impl Diagnostic {

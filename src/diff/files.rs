@@ -111,7 +111,7 @@ pub(crate) fn provenance_notes(blueprint: &Blueprint, tree: &Tree) -> Comparison
              output directory replaces the old directory, compare them: `--against git:REVISION:DIRECTORY`"
         )),
         Written::Nowhere => comparison.unknown.push(format!(
-            "{source} has no rendered output of {ours}, so everything counts as new: commit what `hagen render` writes"
+            "{source} has no rendered output of {ours}, so everything counts as new: commit the blueprint or its output"
         )),
         Written::By { hagen, environment } => {
             let theirs = named(&tree.blueprint, environment);

@@ -10,6 +10,12 @@ impl Comparison {
         self.gaps += 1;
     }
 
+    /// A gap that may hide a danger to data.
+    pub(super) fn add_data_gap(&mut self, subject: &str, reason: &str) {
+        self.add_gap(subject, reason);
+        self.unread_data.push((subject.to_owned(), reason.to_owned()));
+    }
+
     /// `--only kubernetes` reads like "all manifests", but those of a datastore belong to the family of its engine.
     pub(super) fn add_omitted_datastores(&mut self, blueprint: &Blueprint, selection: &Selection) {
         if !selection.only.contains(&Family::Kubernetes) {

@@ -5,6 +5,7 @@
 mod advice;
 mod change;
 mod closing_notes;
+pub(crate) mod consequences;
 mod content;
 pub(crate) mod datastores;
 mod external_labels;
@@ -30,6 +31,7 @@ mod redis;
 mod redis_departures;
 pub(crate) mod regression;
 mod renames;
+mod reviews;
 mod route53;
 mod sentinel;
 mod standby_limits;
@@ -58,6 +60,7 @@ pub(crate) use kubernetes::{CLIENT_SIDE, GITOPS};
 pub(crate) use kubernetes::{parse_objects, scalars_equal};
 pub(crate) use live_endpoints::{Reach, is_rendered, reach};
 pub use mask::Masks;
+pub(crate) use mask_handwritten::HandwrittenMasks;
 pub use path::Step;
 pub(crate) use times::TimeChange;
 
@@ -79,6 +82,8 @@ pub struct Comparison {
     pub unknown: Vec<String>,
     /// The number of those messages that are about a part which the user expects to be compared.
     pub gaps: usize,
+    /// The parts of running datastores that could not be read, each with the reason.
+    pub(crate) unread_data: Vec<(String, String)>,
     /// The number of unchanged objects and files.
     pub same: usize,
     /// The sources that were read and could not be compared, in sentences.
@@ -150,6 +155,7 @@ impl Comparison {
         self.differences.extend(other.differences);
         self.unknown.extend(other.unknown);
         self.gaps += other.gaps;
+        self.unread_data.extend(other.unread_data);
         self.same += other.same;
         self.refused.extend(other.refused);
         self.over_budget.extend(other.over_budget);
@@ -340,7 +346,7 @@ pub(crate) fn compare_all(
     let needs_finishing = !all.is_first && moved_nodes.is_empty();
     all.differences.extend(moved_nodes);
     all.differences.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
-    all.differences.iter_mut().for_each(|difference| masks.hide(difference));
+    masks.hide(&mut all.differences);
     if needs_finishing {
         all.notes
             .extend(closing_notes::script_notes(blueprint, &all.differences));

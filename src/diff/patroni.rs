@@ -182,7 +182,7 @@ pub(super) fn compare_rest_members(set: &ArtifactSet, answers: &DatastoreAnswers
                     all.add(Comparison::of_server(&set[&rendered.artifact], subject, changes));
                 }
             }
-            Some(Err(why)) => all.add_gap(&format!("the pending restarts of {}", rendered.name()), why),
+            Some(Err(why)) => all.add_data_gap(&format!("the pending restarts of {}", rendered.name()), why),
             None => {}
         }
     }

@@ -81,7 +81,8 @@ pub(crate) fn find_regressions(
     tree: &Tree,
     notes: &mut Vec<String>,
 ) -> Result<Vec<Regression>, String> {
-    if tree.written == Written::Later {
+    // An absent tree has no objectives. Unless the system is new, `Comparison::is_elsewhere` stops the change.
+    if !matches!(tree.written, Written::By { .. }) {
         return Ok(Vec::new());
     }
     let assessed = Assessed::new(blueprint);

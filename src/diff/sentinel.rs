@@ -136,8 +136,8 @@ pub(super) fn compare_hosts(set: &ArtifactSet, answers: &DatastoreAnswers) -> Co
                     sentinel.changes(live, &declared),
                 ));
             }
-            (Ok(_), None) => all.add_gap(&subject, "its roles.json cannot be read"),
-            (Err(why), _) => all.add_gap(&subject, why),
+            (Ok(_), None) => all.add_data_gap(&subject, "its roles.json cannot be read"),
+            (Err(why), _) => all.add_data_gap(&subject, why),
         }
     }
     all

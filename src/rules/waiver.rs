@@ -44,19 +44,32 @@ pub(crate) fn all(policy: &raw::Policy, document: &Document) -> (Vec<Waiver>, Ve
         let Ok(at) = written.path() else { continue };
         waivers.push(Waiver {
             rule: written.rule.clone(),
-            scope: WaiverScope::Below(at),
             waived: Waived {
+                key: format!("{} {} {at}", written.rule, written.until),
                 reason: written.reason.clone(),
                 owner: written.owner.clone(),
                 until: written.until.clone(),
             },
+            scope: WaiverScope::Below(at),
             place: Place::Value(path!["policy", "waive"].index(index).key("rule")),
         });
     }
     for (file, source) in document.sources.iter().enumerate() {
         collect_comment_waivers(document, file as u32, source, &mut waivers, &mut problems);
     }
+    count_copies(&mut waivers);
     (waivers, problems)
+}
+
+/// Adds to each key how many waivers share it. Otherwise the copy of a comment would pass for the original.
+fn count_copies(waivers: &mut [Waiver]) {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for waiver in &*waivers {
+        *counts.entry(waiver.waived.key.clone()).or_default() += 1;
+    }
+    for Waiver { waived, .. } in waivers {
+        waived.key = format!("{} {}", waived.key, counts[&waived.key]);
+    }
 }
 
 /// The waivers in the comments of a file.
@@ -111,7 +124,9 @@ fn collect_comment_waivers(
         let read = parse_waiver(&line[mark + MARK.len()..]);
         match (read, target) {
             (Ok((rule, _)), Some(_)) if !is_known(&rule) => problems.push(unknown_rule_error(span, &rule)),
-            (Ok((rule, waived)), Some(target)) => {
+            (Ok((rule, mut waived)), Some(target)) => {
+                let field = lines[target].split([':', '=', '#']).next().unwrap_or_default();
+                waived.key = format!("{rule} {} {} {field}", waived.until, source.name);
                 let scope = WaiverScope::Lines {
                     file,
                     from: target + 1,
@@ -329,6 +344,7 @@ fn parse_waiver(text: &str) -> Result<(String, Waived), String> {
         reason: part(reason, "reason")?,
         owner: part(owner, "owner")?,
         until: part(until, "until")?,
+        key: String::new(),
     };
     if !is_date(&waived.until) {
         return Err(format!(
@@ -343,6 +359,10 @@ impl Waiver {
     /// The id of the rule that it is for.
     pub(crate) fn rule(&self) -> &str {
         &self.rule
+    }
+
+    pub(crate) fn key(&self) -> &str {
+        &self.waived.key
     }
 }
 

@@ -59,6 +59,8 @@ pub struct DryRunResults {
     pub hidden: BTreeSet<ObjectId>,
     /// Notes on information that is missing for lack of permissions.
     pub unsure: Vec<String>,
+    /// The kinds that this login may not list.
+    pub unlisted: BTreeSet<String>,
 }
 
 /// The dynamic configuration of a Patroni cluster, as `patronictl show-config` or `/config` of its REST API prints it.

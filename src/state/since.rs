@@ -12,29 +12,64 @@ use super::git::{GitError, git_output, is_revision, read_blobs, run_git, split_n
 pub(crate) struct Since {
     /// The directory of the repository.
     pub top: PathBuf,
+    /// The commit that the files are compared with.
+    pub base: String,
+    /// The former and the current name of each file that git takes for renamed.
+    pub renames: BTreeMap<PathBuf, PathBuf>,
     /// The files that differ, as paths below it, each with its bytes from before, whatever its name was then; none for
     /// a new one.
     pub files: BTreeMap<PathBuf, Option<Vec<u8>>>,
 }
 
+/// The commit that a revision stands for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum BaseChoice {
+    /// Its last common ancestor with `HEAD`.
+    MergeBase,
+    Itself,
+}
+
 /// Compares the files below the repository of a directory, whether committed or not, with those of the last common
 /// ancestor of `HEAD` and a revision.
 pub(crate) fn read(revision: &str, directory: &Path) -> Result<Since, SourceError> {
-    read_changes("--since ", revision, directory, "--find-renames")
+    read_changes("--since ", revision, BaseChoice::MergeBase, directory, "--find-renames")
 }
 
 /// Like [`read`], but its errors name the flag of `diff`.
 pub(crate) fn read_against(revision: &str, directory: &Path) -> Result<Since, SourceError> {
-    read_changes("--against git:", revision, directory, "--find-renames")
+    read_changes(
+        "--against git:",
+        revision,
+        BaseChoice::MergeBase,
+        directory,
+        "--find-renames",
+    )
+}
+
+/// Like [`read_against`], but compares with the revision itself, as the comparison of rendered output does.
+pub(crate) fn read_exactly(revision: &str, directory: &Path) -> Result<Since, SourceError> {
+    read_changes(
+        "--against git:",
+        revision,
+        BaseChoice::Itself,
+        directory,
+        "--find-renames",
+    )
 }
 
 /// Like [`read`], but a renamed file keeps its old name, by which other files referred to it.
 pub(crate) fn read_without_renames(revision: &str, directory: &Path) -> Result<Since, SourceError> {
-    read_changes("--since ", revision, directory, "--no-renames")
+    read_changes("--since ", revision, BaseChoice::MergeBase, directory, "--no-renames")
 }
 
 /// `flag` is what the user typed before the revision.
-fn read_changes(flag: &str, revision: &str, directory: &Path, renames: &str) -> Result<Since, SourceError> {
+fn read_changes(
+    flag: &str,
+    revision: &str,
+    choice: BaseChoice,
+    directory: &Path,
+    renames: &str,
+) -> Result<Since, SourceError> {
     let source = format!("{flag}{revision}");
     let source_error = |why: String, hint: &str| SourceError::new(&source, why, hint);
     if !is_revision(revision) {
@@ -75,7 +110,11 @@ fn read_changes(flag: &str, revision: &str, directory: &Path, renames: &str) -> 
             )
         });
     };
-    let Ok(base) = run(&["merge-base", &trim_output(&commit), "HEAD"]) else {
+    let base = match choice {
+        BaseChoice::MergeBase => run(&["merge-base", &trim_output(&commit), "HEAD"]),
+        BaseChoice::Itself => Ok(commit),
+    };
+    let Ok(base) = base else {
         return Err(if shallow() {
             source_error(
                 format!("the merge base of `HEAD` and `{revision}` is not in this shallow clone"),
@@ -115,8 +154,20 @@ fn read_changes(flag: &str, revision: &str, directory: &Path, renames: &str) -> 
     // Canonical, because other paths are compared with it.
     Ok(Since {
         top: top.canonicalize().unwrap_or(top),
+        base,
+        renames: list_renames(&changed),
         files,
     })
+}
+
+fn list_renames(changed: &[(String, Option<String>)]) -> BTreeMap<PathBuf, PathBuf> {
+    let mut renames = BTreeMap::new();
+    for (name, former) in changed {
+        if let Some(former) = former.as_ref().filter(|former| *former != name) {
+            renames.insert(PathBuf::from(former), PathBuf::from(name));
+        }
+    }
+    renames
 }
 
 /// The files in the index of the repository at `top`.
@@ -125,15 +176,14 @@ pub(crate) fn list_tracked(top: &Path) -> Result<Vec<String>, SourceError> {
     Ok(split_names(&git_output(&top, &["-C", &top, "ls-files", "-z"], &[])?))
 }
 
-/// The submodules that were added, removed or set to another commit since the merge base with a revision.
-pub(crate) fn list_changed_submodules(revision: &str, top: &Path) -> Result<Vec<String>, SourceError> {
+/// The submodules that were added, removed or set to another commit since the commit `base`.
+pub(crate) fn list_changed_submodules(base: &str, top: &Path) -> Result<Vec<String>, SourceError> {
     let top = top.to_string_lossy();
     let within = ["-C", &top, "--no-optional-locks"];
     let run = |arguments: &[&str]| git_output(&top, &[&within, arguments].concat(), &[]);
-    let base = trim_output(&run(&["merge-base", "--end-of-options", revision, "HEAD"])?);
     // The flag overrules `ignore = all` in `.gitmodules`, which the change itself could set.
     let flags = ["--raw", "--no-renames", "--ignore-submodules=dirty", "-z"];
-    let words = split_names(&run(&[&["diff"], &flags[..], &[&base, "--"]].concat())?);
+    let words = split_names(&run(&[&["diff"], &flags[..], &[base, "--"]].concat())?);
     let changes = words
         .as_chunks::<2>()
         .0

@@ -30,7 +30,7 @@ pub enum Written {
         /// The environment, if one was chosen.
         environment: Option<String>,
     },
-    /// The revision does not have it, and the checkout adds it.
+    /// The revision has neither it nor its blueprint, and the checkout adds one of them.
     Later,
     /// The same, and the checkout lacks this lock of the revision: it may be that tree under another name.
     InsteadOf(String),

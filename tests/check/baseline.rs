@@ -547,11 +547,15 @@ fn what_others_did_since_is_not_the_changes() {
     git(&shell, "commit --quiet -a -m mended");
     git(&shell, "checkout --quiet change");
     shell.run(SINCE).exits(0);
-    // With a baseline each of the two is enough.
+    // With a baseline each of the two is enough, once a reviewer has accepted its new line.
     shell.write("k8s/new.yaml", &ingress("new", OLD));
     shell.run(&format!("{CHECK} --write-baseline")).exits(0);
+    shell
+        .run(&format!("{CHECK} --since main"))
+        .exits(1)
+        .prints("hides that with a new line in the baseline");
     let printed = shell
-        .run(&format!("{CHECK} --since main --fail-on warning"))
+        .run(&format!("{CHECK} --since main --fail-on warning --accept-waivers"))
         .exits(0)
         .err;
     assert!(!printed.contains("no longer"), "{printed}");

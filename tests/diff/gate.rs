@@ -19,9 +19,33 @@ fn diff(shell: &Shell, old: &str, new: &str, flags: &str) -> RunResult {
     shell.run(&format!("diff b.yaml o.yaml --against out {flags}"))
 }
 
+/// Commits the blueprint, but not its output.
+fn committed() -> Shell {
+    let shell = rendered("");
+    for command in ["init -q", "add b.yaml o.yaml", "commit -q -m first"] {
+        shell.git(command).exits(0);
+    }
+    shell
+}
+
+/// Like [`diff`], and requires the same answer from the revision of [`committed`].
+fn diff_both_ways(shell: &Shell, old: &str, new: &str, flags: &str) -> RunResult {
+    let with_output = diff(shell, old, new, flags);
+    let without = shell
+        .run(&format!("diff b.yaml o.yaml --against git:HEAD {flags}"))
+        .exits(with_output.status);
+    let answer = |report: &str| match serde_json::from_str::<Value>(report) {
+        Ok(report) => json!([report["differences"], report["regressions"], report["recovery_times"]]),
+        // Only a revision shows which field was edited, so the first line may begin differently.
+        Err(_) => json!(report.lines().next().unwrap().rsplit("): ").next()),
+    };
+    assert_eq!(answer(&without.out), answer(&with_output.out), "{new}");
+    with_output
+}
+
 #[test]
 fn a_target_may_not_break_loosen_or_go() {
-    let shell = rendered("");
+    let shell = committed();
     let weak = "services:\n  web: {image: 'web:1', port: 80, load: {base: 900/s, perPod: 1/s}}";
     let cases = [
         ("min: 6", "min: 2", json!(["fails", "rto", 3600.0, 3600.0])),
@@ -36,7 +60,7 @@ fn a_target_may_not_break_loosen_or_go() {
         (", rpo: 5m", "", json!(["removed", "rpo", 300.0, null])),
     ];
     for (old, new, expected) in sample(cases, 3) {
-        let report = diff(&shell, old, new, "--fail-on-regression --format json")
+        let report = diff_both_ways(&shell, old, new, "--fail-on-regression --format json")
             .exits(1)
             .out;
         let report: Value = serde_json::from_str(&report).unwrap();
@@ -100,7 +124,7 @@ fn a_tree_of_0_3_0_is_compared_by_tier_and_one_without_times_fails() {
 
 #[test]
 fn lasting_effects_do_not_pass_as_a_release() {
-    let shell = rendered("");
+    let shell = committed();
     let cases = [
         ("mysql-live", "mysql-staging", "another datastore"),
         ("/reports", "/scratch", "another datastore"),
@@ -118,7 +142,9 @@ fn lasting_effects_do_not_pass_as_a_release() {
         ("api:1.0.0", "api:2027.1.0", "may merge"),
     ];
     for (old, new, answer) in sample(cases, 4) {
-        let comment = diff(&shell, old, new, GATE).exits(i32::from(answer != "may merge")).out;
+        let comment = diff_both_ways(&shell, old, new, GATE)
+            .exits(i32::from(answer != "may merge"))
+            .out;
         assert!(comment.lines().next().unwrap().contains(answer), "{new}: {comment}");
     }
 }

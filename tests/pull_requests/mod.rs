@@ -1,5 +1,6 @@
 //! Pull requests, played in real repositories of git with a committed tree in a subfolder.
 
+mod base;
 mod comments;
 mod merges;
 mod reports;

@@ -80,9 +80,11 @@ fn the_first_pull_request_adds_everything() {
         "{comment}"
     );
     shell.run_in("ha", &format!("{GATE}:uot")).exits(2);
-    // A tree that is never committed would pass every change as new.
     shell.write(".gitignore", "out/\n");
-    shell.run_in("ha", GATE).exits(1).prints("commit what");
+    shell.run_in("ha", GATE).exits(0).prints("everything is new");
+    // A blueprint that is never committed would pass every change as new.
+    shell.write(".gitignore", "ha/\n");
+    shell.run_in("ha", GATE).exits(1).prints("commit the blueprint");
     shell
         .run_in("ha", "diff blueprint.yaml --against out --previous git:main")
         .exits(2);
@@ -93,9 +95,9 @@ fn each_environment_is_compared_with_its_own_tree() {
     const STAGING: &str = "diff ha/blueprint.yaml -e staging --against git:HEAD";
     let shell = repository();
     shell.run("render ha/blueprint.yaml -e staging -o ha/staging").exits(0);
-    shell.run(STAGING).exits(1).prints("everything is new");
+    shell.run(STAGING).exits(0).prints("has rendered its blueprint");
     commit(&shell);
-    shell.run(STAGING).exits(0);
+    shell.run(STAGING).exits(0).lacks("has rendered its blueprint");
     shell.run("diff ha/blueprint.yaml --against git:HEAD").exits(0);
     shell
         .run(&format!("{STAGING}:ha/out"))
@@ -186,5 +188,5 @@ fn a_tree_in_a_new_folder_is_new_unless_another_one_goes() {
     shell.run_in("next", "render b.yaml -o out").exits(0);
     shell.run_in("next", GATE).exits(0).prints("everything is new");
     shell.git("rm -rq ha").exits(0);
-    shell.run_in("next", GATE).exits(1).prints("ha/out/hagen.lock.json");
+    shell.run_in("next", GATE).exits(1).prints("ha/blueprint.yaml");
 }

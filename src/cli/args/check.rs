@@ -91,6 +91,9 @@ pub struct Check {
     /// too.
     #[arg(long, value_name = "REVISION", help_heading = "Existing findings")]
     pub since: Option<String>,
+    /// With `--since`: let the change hide its own findings with new waivers, levels, exclusions and lines of the baseline.
+    #[arg(long, requires = "since", help_heading = "Existing findings")]
+    pub accept_waivers: bool,
     /// Fix the blueprint where a rule knows the right value. Comments and layout are kept.
     #[arg(long)]
     pub fix: bool,
@@ -130,6 +133,16 @@ pub struct Check {
     /// The arguments before a configuration completed them.
     #[arg(skip)]
     pub typed: Option<Box<Check>>,
+    /// Set for the second run of `--since`, which applies the policy of the base revision to the current files.
+    #[arg(skip)]
+    pub(crate) base_policy: Option<BasePolicy>,
+}
+
+/// The part of a base revision's policy that no argument can name.
+#[derive(Debug, Clone)]
+pub(crate) struct BasePolicy {
+    /// The contents of its baseline.
+    pub baseline: Option<Vec<u8>>,
 }
 
 /// Rules in Rego, and what belongs to them.

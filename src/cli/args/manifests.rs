@@ -44,7 +44,7 @@ const MANIFEST_ARGUMENTS: [&str; 10] = [
 ];
 
 /// Selects the hand-written manifests, and says how to read them.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Hand-written manifests")]
 #[command(group(
     ArgGroup::new("manifests")

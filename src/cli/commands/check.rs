@@ -7,10 +7,12 @@ use super::checked::{BlueprintRun, CheckedInput};
 use super::known_findings::{self, PriorFindings, RunFindings};
 use super::rego::RegoRules;
 use super::since::InputHistory;
-use super::{changed, drafts, files, fix, overwrites, templates, wrong_input};
+use super::{changed, drafts, files, fix, hidden_findings, overwrites, templates, wrong_input};
 use crate::blueprint::load::Decoded;
+use crate::blueprint::raw::Policy;
 use crate::blueprint::{Blueprint, load};
 use crate::cli::args::Check;
+use crate::cli::config::FormerConfig;
 use crate::cli::excluded::ExcludedNames;
 use crate::cli::output::Console;
 use crate::cli::whole_file::write_whole;
@@ -31,6 +33,37 @@ use crate::{loading, rules};
 
 /// Checks what was named, and reports.
 pub(crate) fn run(args: &Check, output: &mut Console) -> Result<ExitStatus, Failure> {
+    let mut checked = check_all(args, output)?;
+    if let Some(revision) = args.since.as_ref().filter(|_| !args.accept_waivers) {
+        hidden_findings::reveal(args, revision, &mut checked, |args| {
+            check_all(args, &mut Console::silent())
+        })?;
+    }
+    let blueprints = args.blueprint.iter().map(|path| paths::normalize(path)).collect();
+    let mut gaps: Vec<LocatedGap> = checked
+        .iter_mut()
+        .flat_map(|part| std::mem::take(&mut part.gaps))
+        .collect();
+    gaps.retain(|gap| gap.reason != GapReason::Blueprint || !paths::is_within(Path::new(&gap.file), &blueprints));
+    write_reports(
+        args,
+        &checked.iter().map(CheckedInput::to_section).collect::<Vec<_>>(),
+        &gaps,
+        output,
+    )?;
+    checked
+        .iter()
+        .flat_map(|part| &part.notes)
+        .for_each(|note| output.note(note));
+    Ok(if checked.iter().any(|part| part.fails) {
+        ExitStatus::DoesNotPass
+    } else {
+        ExitStatus::Ok
+    })
+}
+
+/// Checks the blueprint and the hand-written files.
+fn check_all(args: &Check, output: &mut Console) -> Result<Vec<CheckedInput>, Failure> {
     let today = args.now.clone().unwrap_or_else(clock::today);
     let rules = RegoRules::read(&args.own)?;
     let rego_ids = rules.as_ref().map(RegoRules::ids);
@@ -76,27 +109,7 @@ pub(crate) fn run(args: &Check, output: &mut Console) -> Result<ExitStatus, Fail
             .iter()
             .for_each(|(name, place)| policy::credit(finding, name, place));
     }
-    let blueprints = args.blueprint.iter().map(|path| paths::normalize(path)).collect();
-    let mut gaps: Vec<LocatedGap> = checked
-        .iter_mut()
-        .flat_map(|part| std::mem::take(&mut part.gaps))
-        .collect();
-    gaps.retain(|gap| gap.reason != GapReason::Blueprint || !paths::is_within(Path::new(&gap.file), &blueprints));
-    write_reports(
-        args,
-        &checked.iter().map(CheckedInput::to_section).collect::<Vec<_>>(),
-        &gaps,
-        output,
-    )?;
-    checked
-        .iter()
-        .flat_map(|part| &part.notes)
-        .for_each(|note| output.note(note));
-    Ok(if checked.iter().any(|part| part.fails) {
-        ExitStatus::DoesNotPass
-    } else {
-        ExitStatus::Ok
-    })
+    Ok(checked)
 }
 
 /// The findings of `hagen check` on a loaded blueprint, without flags or a configuration.
@@ -127,18 +140,29 @@ fn check_blueprints(
         rego: rules,
     };
     let mut inputs = read_inputs(args)?;
-    let mut runs = check_inputs(inputs.clone(), Revision::Current, args, flags, &checker, output)?;
+    let mut former = check_former(args, &inputs, flags, &checker)?;
+    let revision = match former.as_deref().filter(|_| args.base_policy.is_some()) {
+        Some(former) => Revision::CurrentUnderPolicyOf(former),
+        None => Revision::Current,
+    };
+    let mut runs = check_inputs(inputs.clone(), revision, args, flags, &checker, output)?;
     if args.fix {
         fix::run(&runs, args.diff, output)?;
         if !args.diff {
             // Report only the findings that remain after the fixes.
             inputs = self::read_inputs(args)?;
+            former = check_former(args, &inputs, flags, &checker)?;
             runs = check_inputs(inputs.clone(), Revision::Current, args, flags, &checker, output)?;
         }
     }
-    let mut note = mark_known_findings(args, &inputs, &mut runs, flags, &checker, output)?;
+
+    let before = compare_with_former(args, &inputs, former.as_deref(), &mut runs, flags, output);
+    let has_new_policy = runs.iter().any(|run| before.has_new_waiver(&run.findings))
+        || former.is_some_and(|former| runs.iter().any(|run| has_other_policy(&run.loaded, &former)));
+    let mut note = mark_known_findings(args, &mut runs, before, output)?;
     let checked = |run: BlueprintRun| CheckedInput {
         fails: run.fails(flags),
+        has_new_policy,
         notes: Vec::from_iter(note.take()),
         fail_on: files::fail_on(
             flags.fail_on,
@@ -159,38 +183,78 @@ fn read_inputs(args: &Check) -> Result<Vec<Decoded>, Failure> {
     Ok(inputs)
 }
 
-/// Compares the findings with `--baseline` and `--since`.
-fn mark_known_findings(
+/// Checks the blueprint of the revision of `--since`, with the overlays that its configuration lists. `None` if there
+/// is no revision, or if its files are the same.
+fn check_former(
     args: &Check,
     inputs: &[Decoded],
-    runs: &mut [BlueprintRun],
     flags: &Flags,
     checker: &BlueprintChecker<'_>,
-    output: &mut Console,
-) -> Result<Option<String>, Failure> {
-    if args.write_baseline && runs.iter().any(|run| run.loaded.blueprint.is_none()) {
-        return Ok(Some(
-            "no baseline is written: the rules run only on a valid blueprint".to_owned(),
-        ));
+) -> Result<Option<Vec<BlueprintRun>>, Failure> {
+    let Some(since) = &args.since else { return Ok(None) };
+    let history = InputHistory::read(since, &args.blueprint)?;
+    // `hidden_findings` reports an invalid configuration.
+    let config = FormerConfig::read(&args.config, &history).unwrap_or_default();
+    let listed = config.check_arguments(args).blueprint;
+    let mut former = history.former_blueprint(if listed.is_empty() { &args.blueprint } else { &listed });
+    former.retain(|decoded| !known_findings::is_baseline(args, Path::new(&decoded.input.name)));
+
+    let is_same = |(old, new): (&Decoded, &Decoded)| old.input.text == new.input.text;
+    if former.len() == inputs.len() && former.iter().zip(inputs).all(is_same) {
+        return Ok(None);
     }
+    let runs = check_inputs(former, Revision::Earlier, args, flags, checker, &mut Console::silent());
+    Ok(Some(runs.unwrap_or_default()))
+}
+
+/// The policy of the same environment at the base revision, or else that of its base blueprint.
+fn former_policy(loaded: &load::Loaded, former: &[BlueprintRun]) -> Policy {
+    let same = former.iter().find(|run| run.loaded.environment == loaded.environment);
+    let blueprint = same.or(former.first()).and_then(|run| run.loaded.blueprint.as_ref());
+    blueprint.map(|it| it.spec.policy.clone()).unwrap_or_default()
+}
+
+fn has_other_policy(loaded: &load::Loaded, former: &[BlueprintRun]) -> bool {
+    let old = former_policy(loaded, former);
+    let new = loaded.blueprint.as_ref().map(|blueprint| &blueprint.spec.policy);
+    new.is_some_and(|new| new.levels != old.levels || new.fail_on != old.fail_on || new.accept != old.accept)
+}
+
+/// The waivers stay, because their places are those of the current files. `known_findings` revokes the new ones.
+fn restore_policy(loaded: &mut load::Loaded, former: &[BlueprintRun]) {
+    let old = former_policy(loaded, former);
+    if let Some(blueprint) = &mut loaded.blueprint {
+        let policy = &mut blueprint.spec.policy;
+        policy.levels = old.levels;
+        policy.fail_on = old.fail_on;
+        policy.accept = old.accept;
+    }
+}
+
+/// Collects what `--since` and `--baseline` compare the findings with, and lowers those that come with an improvement.
+fn compare_with_former(
+    args: &Check,
+    inputs: &[Decoded],
+    former_runs: Option<&[BlueprintRun]>,
+    runs: &mut [BlueprintRun],
+    flags: &Flags,
+    output: &mut Console,
+) -> PriorFindings {
     let mut revision = None;
     if let Some(since) = &args.since {
-        let former = InputHistory::read(since, &args.blueprint)?.old_blueprint(&args.blueprint, inputs);
-        let former_runs = former.map(|former| {
-            check_inputs(former, Revision::Earlier, args, flags, checker, &mut Console::silent()).unwrap_or_default()
-        });
-        if former_runs
-            .as_ref()
-            .is_some_and(|runs| runs.iter().all(|run| run.loaded.blueprint.is_none()))
-        {
+        if former_runs.is_some_and(|runs| runs.iter().all(|run| run.loaded.blueprint.is_none())) {
             output.note(&format!(
                 "the merge base of `HEAD` and `{since}` has no valid blueprint: every finding is new"
             ));
         }
-        let former_runs = former_runs.as_deref().unwrap_or(runs);
+        let former_runs = former_runs.unwrap_or(runs);
         let mut comparison = RevisionComparison::new(take_inventory(former_runs), take_inventory(runs));
-        for run in former_runs {
-            comparison.add_old(&run.loaded.document, run.loaded.environment.as_deref(), &run.findings);
+        for BlueprintRun { loaded, findings } in former_runs {
+            let old_findings = known_findings::old_findings(args, findings);
+            comparison.add_old(&loaded.document, loaded.environment.as_deref(), old_findings);
+            if let Some(blueprint) = &loaded.blueprint {
+                comparison.add_old_waivers(&blueprint.spec.policy, &loaded.document);
+            }
         }
         // An invalid blueprint lists no services, so all of them would look new.
         if !former_runs.is_empty() && former_runs.iter().all(|run| run.loaded.blueprint.is_some()) {
@@ -205,7 +269,21 @@ fn mark_known_findings(
         .filter(|_| whole)
         .map(|decoded| decoded.input.name.clone())
         .collect();
-    let before = PriorFindings { revision, read };
+    PriorFindings { revision, read }
+}
+
+/// Compares the findings with `--baseline` and `--since`.
+fn mark_known_findings(
+    args: &Check,
+    runs: &mut [BlueprintRun],
+    before: PriorFindings,
+    output: &mut Console,
+) -> Result<Option<String>, Failure> {
+    if args.write_baseline && runs.iter().any(|run| run.loaded.blueprint.is_none()) {
+        return Ok(Some(
+            "no baseline is written: the rules run only on a valid blueprint".to_owned(),
+        ));
+    }
     let mut parts: Vec<RunFindings<'_>> = runs
         .iter_mut()
         .map(|run| RunFindings {
@@ -240,15 +318,17 @@ fn excuse_new_services(comparison: &RevisionComparison, runs: &mut [BlueprintRun
 
 /// The side of a comparison that some files are on.
 #[derive(Clone, Copy)]
-enum Revision {
+enum Revision<'a> {
     Current,
+    /// The current files, with the levels and the accepted risks of these earlier runs.
+    CurrentUnderPolicyOf(&'a [BlueprintRun]),
     /// It may be older than `hagen upgrade`.
     Earlier,
 }
 
 fn check_inputs(
     inputs: Vec<Decoded>,
-    revision: Revision,
+    revision: Revision<'_>,
     args: &Check,
     flags: &Flags,
     checker: &BlueprintChecker<'_>,
@@ -259,14 +339,20 @@ fn check_inputs(
         return Ok(vec![BlueprintRun { loaded, findings }]);
     }
     let files = match revision {
-        Revision::Current => load::parse_decoded(inputs),
+        Revision::Current | Revision::CurrentUnderPolicyOf(_) => load::parse_decoded(inputs),
         Revision::Earlier => load::parse_decoded(inputs).with_former_defaults(),
     };
     let environment = args.environment.as_deref();
     super::check_environment(&files, environment)?;
     let mut runs = Vec::new();
     for base in 0..files.bases().max(1) {
-        let mut of_base = check_base(loading::load_all(&files, base, environment), flags, checker, output)?;
+        let mut loaded = loading::load_all(&files, base, environment);
+        if let Revision::CurrentUnderPolicyOf(former) = revision {
+            for loaded in &mut loaded {
+                restore_policy(loaded, former);
+            }
+        }
+        let mut of_base = check_base(loaded, flags, checker, output)?;
         let check_completed = |rounds| {
             let completed = loading::load_all(&files.clone().with_stand_ins(rounds), base, environment);
             // The user has not written the stand-ins, so their failure must not hide the errors that are known.

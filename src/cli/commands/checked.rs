@@ -31,12 +31,21 @@ pub(super) struct CheckedInput {
     pub fail_on: Option<Level>,
     /// Whether the check fails because of it.
     pub fails: bool,
+    /// With `--since`: whether the change edits the blueprint's policy, or adds a waiver that covers a finding.
+    pub has_new_policy: bool,
     pub gaps: Vec<LocatedGap>,
     /// Notes printed below the report.
     pub notes: Vec<String>,
 }
 
 impl CheckedInput {
+    /// Whether one of its findings fails the check.
+    pub(super) fn is_failed_by(&self, finding: &Diagnostic) -> bool {
+        // The more severe level sorts first.
+        let reaches = self.fail_on.is_some_and(|lowest| finding.level <= lowest);
+        finding.counts() && (reaches || policy::is_fixed(finding))
+    }
+
     pub(super) fn to_section(&self) -> Section<'_> {
         let environment = self.environment.as_deref();
         Section {

@@ -1,17 +1,21 @@
 //! `hagen diff`: what is rendered against what is deployed.
 
+use super::base_revision::{self, CurrentBlueprint};
+use super::causes::CauseSearch;
+use super::former_blueprint::BlueprintPast;
 use super::live;
 use super::rendering::{self, VerifiedRender};
 use super::source_error::to_failure;
-use crate::blueprint::Blueprint;
+use crate::blueprint::{Blueprint, load};
 use crate::cli::args::Diff;
 use crate::cli::output::Console;
-use crate::cli::{ExitStatus, Failure, paths};
+use crate::cli::{ExitStatus, Failure, config, inputs, paths};
 use crate::diff::datastores::InspectedDatastores;
 use crate::diff::regression::{Regression, find_regressions};
-use crate::diff::{Comparison, DiffSources, Masks, Options, compare_all, ready};
+use crate::diff::{Comparison, DiffSources, Difference, Masks, Options, compare_all, ready};
+use crate::document::Document;
 use crate::env::clock;
-use crate::report::diff::GateResults;
+use crate::report::diff::{EditedField, GateResults};
 use crate::report::{self, DiffFormat};
 use crate::state;
 
@@ -26,13 +30,20 @@ pub(crate) fn run(args: &Diff, output: &mut Console) -> Result<ExitStatus, Failu
 }
 
 fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool) -> Result<ExitStatus, Failure> {
+    if args.blueprint.files.is_empty() {
+        return report_dropped_blueprint(args, output);
+    }
+    if args.list_environments {
+        return list_environments(args, output);
+    }
     if args.against.is_empty() && args.live.is_none() {
         return Err(Failure::new("there is no source to compare the blueprint with").hint(
             "use `--against FILE…` for the output of other programs, a rendered output directory or `git:REVISION`; \
              use `--live` to query the running systems",
         ));
     }
-    let loaded = rendering::load_from_args(&args.blueprint)?;
+    let files = load::parse_decoded(inputs::read(&args.blueprint.files)?);
+    let loaded = rendering::load_one(&files, args.blueprint.environment.as_deref())?;
     let Some(blueprint) = &loaded.blueprint else {
         rendering::show_problems(&loaded, output);
         // Status 1 means differences alone.
@@ -41,17 +52,25 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
                 .hint("fix the errors above; `hagen validate` reports them too"),
         );
     };
-    let VerifiedRender { set, selection, .. } = rendering::render_verified(&args.rendering, blueprint)?;
+    let rendered = rendering::render_verified(&args.rendering, blueprint)?;
     let owner = state::TreeOwner {
         blueprint: &blueprint.name,
         environment: blueprint.environment.as_deref(),
     };
     let (mut state, mut source_errors) = state::read(&args.against, owner);
+    let current = CurrentBlueprint {
+        args,
+        files: &files,
+        blueprint,
+        rendered: &rendered,
+    };
+    let base = base_revision::complete_revisions(&mut state, &current);
+    let VerifiedRender { set, selection, .. } = &rendered;
     state.set_default_namespace(&blueprint.namespace);
     let mut unreached = Vec::new();
     let mut datastores = InspectedDatastores::default();
     if let Some(kinds) = &args.live {
-        let live = live::query_sources(args, kinds, blueprint, &set)?;
+        let live = live::query_sources(args, kinds, blueprint, set)?;
         state.deployed.extend(live.state.deployed);
         source_errors.extend(live.errors);
         unreached = live.unreached;
@@ -69,8 +88,8 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
     };
     let mut comparison = compare_all(
         blueprint,
-        &set,
-        &selection,
+        set,
+        selection,
         DiffSources {
             state: &state,
             datastores,
@@ -79,6 +98,11 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         (options, args.manager()),
         Masks::showing_variables(args.show_variables),
     );
+    comparison.differences.splice(..0, base.differences);
+    comparison.notes.extend(base.notes);
+    if args.max_risk.is_some() {
+        comparison.require_review_of_unread_data();
+    }
     // A team that takes its workloads over wants to see first what it can apply at once.
     if blueprint
         .spec
@@ -86,11 +110,17 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         .values()
         .any(|service| service.adopted.is_some())
     {
-        comparison.differences.sort_by_key(crate::diff::Difference::risk);
+        comparison.differences.sort_by_key(Difference::risk);
     }
     comparison.accept_unrated(&args.accept_unrated);
     let mut regressions = None;
-    if args.fail_on_regression {
+    // Unlike an unreadable source, this is no failure of the run, so a reviewer can accept it.
+    let mut uncompared = Vec::new();
+    if args.fail_on_regression && !base.unrendered.is_empty() {
+        let describe = |source| format!("the objectives were not compared, because {source} cannot be rendered");
+        uncompared.extend(base.unrendered.iter().map(describe));
+        regressions = Some(Vec::new());
+    } else if args.fail_on_regression {
         match compare_targets(blueprint, &state, previous.as_ref(), &mut comparison.notes) {
             Ok(found) => regressions = Some(found),
             Err(problem) => source_errors.push(problem),
@@ -98,16 +128,18 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
     }
     let stores = args
         .ready
-        .then(|| ready::check_stores(blueprint, (&set, &selection), &state, clock::seconds()));
+        .then(|| ready::check_stores(blueprint, (set, selection), &state, clock::seconds()));
     let obstacles = stores.as_deref().map(list_obstacles);
     let gates = GateResults {
         regressions: regressions.as_deref(),
         obstacles: obstacles.as_deref(),
+        causes: &[],
     };
     let message: Vec<String> = source_errors
         .iter()
         .map(|problem| format!("{}: {}", problem.source, problem.why))
         .chain(comparison.refused.iter().cloned())
+        .chain(uncompared)
         .map(|message| Masks::default().text(&message))
         .collect();
     let shown = report::diff::DiffReport {
@@ -116,7 +148,17 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         max: args.max_risk,
         unread: &message,
     };
-    print_diff(args, &shown, gates, output);
+    let former = base.document.as_ref().zip(state.trees().next());
+    let causes = find_causes(&current, former, &shown, gates);
+    print_diff(
+        args,
+        &shown,
+        GateResults {
+            causes: &causes,
+            ..gates
+        },
+        output,
+    );
     print_notes(&comparison, &unreached, output);
     // An empty comparison does not count as clean.
     let troubles = (source_errors.len() + comparison.refused.len()).max(usize::from(comparison.is_nothing()));
@@ -145,12 +187,84 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
     if let Some(stores) = &stores {
         report_readiness(stores, output);
     }
-    let fails = !gates.objections(&shown).is_empty() || !gates.is_gated(&shown) && !comparison.differences.is_empty();
-    Ok(if fails && !args.exit_zero {
+    Ok(exit_status(args, &shown, gates))
+}
+
+/// The edits behind the worst consequence. `former` is the blueprint of a revision, with its output.
+fn find_causes<'a>(
+    current: &CurrentBlueprint<'_>,
+    former: Option<(&Document, &state::Tree)>,
+    shown: &report::diff::DiffReport<'a>,
+    gates: GateResults<'a>,
+) -> Vec<EditedField> {
+    let worst = gates.consequences(shown).first().copied();
+    // JSON has no first line.
+    let worst = worst.filter(|_| !matches!(current.args.format, DiffFormat::Json));
+    let Some((consequence, (old, tree))) = worst.zip(former) else {
+        return Vec::new();
+    };
+    let search = CauseSearch {
+        consequence,
+        current,
+        old,
+        new: shown.document,
+        tree,
+    };
+    search.find_causes()
+}
+
+fn exit_status(args: &Diff, shown: &report::diff::DiffReport<'_>, gates: GateResults<'_>) -> ExitStatus {
+    let has_differences = !shown.comparison.differences.is_empty();
+    let fails = !gates.objections(shown).is_empty() || !gates.is_gated(shown) && has_differences;
+    if fails && !args.exit_zero {
         ExitStatus::DoesNotPass
     } else {
         ExitStatus::Ok
-    })
+    }
+}
+
+fn list_environments(args: &Diff, output: &mut Console) -> Result<ExitStatus, Failure> {
+    let files = load::parse_decoded(inputs::read(&args.blueprint.files)?);
+    for name in files.environments(0) {
+        output.print_result(&format!("{}\n", report::one_line(&name)));
+    }
+    Ok(ExitStatus::Ok)
+}
+
+/// Nothing names a blueprint. That is a usage error, unless the change has removed it from the configuration.
+fn report_dropped_blueprint(args: &Diff, output: &mut Console) -> Result<ExitStatus, Failure> {
+    const WHY: &str = "the configuration no longer names it, so nothing that it renders is compared";
+    let find_former = |source| match base_revision::read_past(source, args) {
+        Ok(BlueprintPast::Known(former)) => Some((source, former)),
+        _ => None,
+    };
+    let Some((source, former)) = args.git_sources().map(String::as_str).find_map(find_former) else {
+        return config::require_inputs(args).map(|()| ExitStatus::Ok);
+    };
+    if args.list_environments {
+        return Ok(ExitStatus::Ok);
+    }
+
+    let mut comparison = Comparison {
+        differences: vec![Difference::needing_review(source, "the blueprint".to_owned(), WHY)],
+        ..Comparison::default()
+    };
+    comparison.accept_unrated(&args.accept_unrated);
+    let uncompared = args
+        .fail_on_regression
+        .then(|| "the objectives were not compared, because the blueprint is gone".to_owned());
+    let shown = report::diff::DiffReport {
+        comparison: &comparison,
+        document: &former.document(None),
+        max: args.max_risk,
+        unread: uncompared.as_slice(),
+    };
+    let gates = GateResults {
+        regressions: args.fail_on_regression.then_some(&[]),
+        ..GateResults::default()
+    };
+    print_diff(args, &shown, gates, output);
+    Ok(exit_status(args, &shown, gates))
 }
 
 /// Compares the targets with those of the first tree among the sources, or else of `--previous`.
@@ -229,6 +343,9 @@ fn print_diff(args: &Diff, shown: &report::diff::DiffReport<'_>, gates: GateResu
             } else {
                 report::diff::brief_text(shown, output.colors_results())
             };
+            if let Some(line) = gates.opening_line(shown) {
+                text.insert_str(0, &format!("{}\n\n", report::one_line(&line)));
+            }
             text.extend(
                 gates
                     .describe_regressions()

@@ -73,7 +73,7 @@ pub(super) fn check_paths(
     }
     let revision = match former {
         None => None,
-        Some(None) => Some(compare_results(&results, &results)),
+        Some(None) => Some(compare_results(args, &results, &results)),
         Some(Some(former)) => {
             let revision = args.since.as_deref();
             // The search reads the whole repository, and an old variable matters only if one is undefined now.
@@ -88,7 +88,7 @@ pub(super) fn check_paths(
                 ProgressLine::new(output),
                 &mut Console::silent(),
             )?;
-            Some(compare_results(&former, &results))
+            Some(compare_results(args, &former, &results))
         }
     };
     if let Some(revision) = &revision {
@@ -100,6 +100,7 @@ pub(super) fn check_paths(
         revision,
         read: std::mem::take(&mut results.read),
     };
+    let has_new_policy = before.has_new_waiver(&results.findings);
     let FileCheckResults {
         mut document,
         mut findings,
@@ -149,13 +150,16 @@ pub(super) fn check_paths(
         gaps,
         fail_on: fail_on(flags.fail_on, None),
         fails,
+        has_new_policy,
         notes,
     })
 }
 
-fn compare_results(former: &FileCheckResults, current: &FileCheckResults) -> RevisionComparison {
+fn compare_results(args: &Check, former: &FileCheckResults, current: &FileCheckResults) -> RevisionComparison {
     let mut comparison = RevisionComparison::new(former.inventory.clone(), current.inventory.clone());
-    comparison.add_old(&former.document, None, &former.findings);
+    let old_findings = known_findings::old_findings(args, &former.findings);
+    comparison.add_old(&former.document, None, old_findings);
+    comparison.add_old_waivers(&Policy::default(), &former.document);
     comparison
 }
 

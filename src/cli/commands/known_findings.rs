@@ -35,6 +35,22 @@ pub(super) struct PriorFindings {
     pub read: HashSet<String>,
 }
 
+impl PriorFindings {
+    /// Whether a waiver that the change adds covers one of the findings.
+    pub(super) fn has_new_waiver(&self, findings: &[Diagnostic]) -> bool {
+        let mut revisions = self.revision.iter();
+        revisions.any(|revision| findings.iter().any(|finding| revision.has_new_waiver(finding)))
+    }
+}
+
+/// The findings of the base revision that make a current finding an old one. A waived finding is among them only under
+/// the base's policy, which ignores a reworded waiver. Otherwise the removal of a waiver would go unnoticed.
+pub(super) fn old_findings<'a>(args: &Check, findings: &'a [Diagnostic]) -> impl Iterator<Item = &'a Diagnostic> {
+    findings
+        .iter()
+        .filter(|finding| finding.waived.is_none() || args.base_policy.is_some())
+}
+
 /// Marks existing findings and handles `--write-baseline`. Returns a note to print below the report.
 pub(super) fn mark_existing(
     args: &Check,
@@ -47,6 +63,9 @@ pub(super) fn mark_existing(
     }
     for finding in parts.iter_mut().flat_map(|part| part.findings.iter_mut()) {
         finding.past = Some(BaselineState::New);
+        if args.base_policy.is_some() && before.has_new_waiver(std::slice::from_ref(finding)) {
+            finding.waived = None;
+        }
     }
     let note = match &args.baseline {
         Some(path) => apply_baseline(args, &BaselineFile::new(path), parts, &before.read, output)?,
@@ -334,7 +353,11 @@ impl BaselineFile {
             return Err(Failure::new(format!("{} is larger than 64 MiB", self.display_name))
                 .hint("name the file that `--write-baseline` wrote"));
         }
-        text::decode(&bytes).map_err(|_| {
+        self.decode(&bytes)
+    }
+
+    fn decode(&self, bytes: &[u8]) -> Result<String, Failure> {
+        text::decode(bytes).map_err(|_| {
             Failure::new(format!(
                 "{}: this is not a baseline: it is not a text file",
                 self.display_name
@@ -343,6 +366,12 @@ impl BaselineFile {
     }
 
     fn read_baseline(&self, args: &Check) -> Result<Baseline, Failure> {
+        if let Some(policy) = &args.base_policy {
+            let Some(bytes) = &policy.baseline else {
+                return Ok(Baseline::default());
+            };
+            return Baseline::parse(&self.decode(bytes)?).map_err(|broken| self.parse_failure(&broken, args));
+        }
         if !self.path.exists() {
             return Err(
                 Failure::new(format!("cannot read {}: it does not exist", self.display_name))

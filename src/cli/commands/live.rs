@@ -1,6 +1,6 @@
 //! Queries the live sources of `diff`, and writes or pushes the drift metrics.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use clap::ValueEnum as _;
@@ -11,10 +11,10 @@ use crate::cli::args::Diff;
 use crate::diff::datastores::{DatastoreInspection, InspectedDatastores};
 use crate::diff::{Reach, is_rendered, reach};
 use crate::env::{Env as _, Os};
-use crate::render::ArtifactSet;
+use crate::render::{ArtifactKind, ArtifactSet};
 use crate::state::datastores::{DatastoreAnswers, DatastoreQueries};
 use crate::state::running::ListedNamespace;
-use crate::state::{LiveKind, QueryOptions, SourceError, State};
+use crate::state::{Deployed, LiveKind, QueryOptions, SourceError, State, Wanted};
 
 /// The result of querying the live sources.
 pub(super) struct LiveQueryResult {
@@ -57,6 +57,12 @@ pub(super) fn query_sources(
     let (state, answers, mut errors) = run_queries(args.manager(), &wanted, &inspection.queries, options)?;
     let mut datastores = inspection.compare(&state, answers, requested);
     errors.append(&mut datastores.errors);
+    let unread_data = &mut datastores.comparison.unread_data;
+    unread_data.extend(list_unlisted_data(&state));
+    // A kind that the user has named fails below.
+    if !named {
+        unread_data.extend(list_unreached_data(blueprint, set, &wanted));
+    }
     if !named {
         return Ok(LiveQueryResult {
             state,
@@ -80,11 +86,40 @@ pub(super) fn query_sources(
     })
 }
 
+/// A datastore or a backup that the blueprint has dropped shows only in a list of its kind.
+fn list_unlisted_data(state: &State) -> Vec<(String, String)> {
+    const DATA_KINDS: [&str; 5] = ["Cluster", "CronJob", "ObjectStore", "ScheduledBackup", "StatefulSet"];
+    let mut unread = Vec::new();
+    for dump in state.deployed.iter().filter_map(Deployed::dump) {
+        let unlisted = dump.asked.iter().flat_map(|asked| &asked.unlisted);
+        for kind in unlisted.filter(|kind| DATA_KINDS.contains(&kind.as_str())) {
+            let subject = format!("the objects of the kind {kind} in {}", dump.source);
+            unread.push((subject, "this login may not list them".to_owned()));
+        }
+    }
+    unread
+}
+
+/// The regions whose Kubernetes cluster is unknown, if the blueprint has a datastore.
+fn list_unreached_data(blueprint: &Blueprint, set: &ArtifactSet, wanted: &Wanted) -> Vec<(String, String)> {
+    if blueprint.postgres.is_empty() && blueprint.redis.is_empty() {
+        return Vec::new();
+    }
+    let manifests = set
+        .values()
+        .filter(|artifact| artifact.kind == ArtifactKind::Kubernetes && !artifact.is_stopped());
+    let mut regions = BTreeSet::from_iter(manifests.filter_map(|artifact| artifact.region.as_ref()));
+    regions.retain(|region| wanted.clusters.iter().all(|cluster| cluster.region != **region));
+
+    let describe = |region| (format!("the objects of {region}"), "its cluster is unknown".to_owned());
+    regions.into_iter().map(describe).collect()
+}
+
 #[cfg(feature = "live")]
 #[expect(clippy::unnecessary_wraps, reason = "without the clients it fails")]
 fn run_queries(
     manager: &str,
-    wanted: &crate::state::Wanted,
+    wanted: &Wanted,
     datastores: &DatastoreQueries,
     manner: QueryOptions,
 ) -> Result<(State, DatastoreAnswers, Vec<SourceError>), Failure> {
@@ -94,7 +129,7 @@ fn run_queries(
 #[cfg(not(feature = "live"))]
 fn run_queries(
     _: &str,
-    _: &crate::state::Wanted,
+    _: &Wanted,
     _: &DatastoreQueries,
     _: QueryOptions,
 ) -> Result<(State, DatastoreAnswers, Vec<SourceError>), Failure> {

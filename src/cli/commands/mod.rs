@@ -2,7 +2,9 @@
 
 mod advice;
 mod assess;
+mod base_revision;
 mod built;
+mod causes;
 mod changed;
 mod charts;
 mod check;
@@ -14,8 +16,10 @@ mod explain;
 mod file_edits;
 mod files;
 mod fix;
+mod former_blueprint;
 mod gaps;
 mod graph;
+mod hidden_findings;
 mod import;
 mod import_forecast;
 mod init;
@@ -48,7 +52,7 @@ mod wrong_input;
 
 use super::args::{Cli, Command};
 use super::output::Console;
-use super::{ExitStatus, Failure, config};
+use super::{ExitStatus, Failure, config, expansion};
 use crate::blueprint::load::{Files, environment};
 
 /// An unknown environment is a usage error, like an unknown region.
@@ -70,12 +74,24 @@ fn check_environment(files: &Files, name: Option<&str>) -> Result<(), Failure> {
 /// Runs the command that was given.
 pub(crate) fn run(cli: &mut Cli, output: &mut Console) -> Result<ExitStatus, Failure> {
     if let Err(failure) = config::apply_defaults(cli, output) {
-        if let Command::Diff(args) = &cli.command {
-            live::drop_metrics(args);
-        }
+        drop_metrics(&cli.command);
         return Err(failure);
     }
     super::catalog::load_catalogs(&cli.command)?;
+    if expansion::has_budget(&cli.command) {
+        expansion::run_within_budget(|| run_command(cli, output), || drop_metrics(&cli.command))
+    } else {
+        run_command(cli, output)
+    }
+}
+
+fn drop_metrics(command: &Command) {
+    if let Command::Diff(args) = command {
+        live::drop_metrics(args);
+    }
+}
+
+fn run_command(cli: &Cli, output: &mut Console) -> Result<ExitStatus, Failure> {
     match &cli.command {
         Command::Init(args) => init::run(args, output),
         Command::Import(args) => import::run(args, output),

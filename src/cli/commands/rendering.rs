@@ -31,7 +31,8 @@ pub(super) fn load_for_recovery(texts: Vec<load::Decoded>, environment: Option<&
     load_one(&load::parse_decoded(texts).with_former_defaults(), environment)
 }
 
-fn load_one(files: &load::Files, environment: Option<&str>) -> Result<Loaded, Failure> {
+/// The one blueprint among these parsed files, loaded.
+pub(super) fn load_one(files: &load::Files, environment: Option<&str>) -> Result<Loaded, Failure> {
     if files.bases() > 1 {
         return Err(Failure::new("more than one blueprint was named")
             .hint("`kind: Overlay` makes a file a patch for the first one; name one blueprint at a time"));

@@ -1,10 +1,12 @@
-//! `check --since` and `diff --files`: the inputs of a command as they were at a revision.
+//! `check --since` and `diff --against git:REVISION`: the inputs of a command as they were at a revision.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::blueprint::load::Decoded;
 use crate::cli::build::FormerFiles;
-use crate::cli::{Failure, paths};
+use crate::cli::config::FormerFileSource;
+use crate::cli::{Failure, inputs, paths};
 use crate::state::{SourceError, since};
 
 /// The changes to a check's inputs since a revision.
@@ -40,6 +42,11 @@ impl InputHistory {
         Self::read_with(inputs, |directory| since::read_against(revision, directory))
     }
 
+    /// Looks for the changes to the working directory's repository since the revision itself, not its merge base.
+    pub(crate) fn read_exactly(revision: &str) -> Result<Self, Failure> {
+        Self::read_with(&[], |directory| since::read_exactly(revision, directory))
+    }
+
     fn read_with(
         inputs: &[PathBuf],
         read: impl Fn(&Path) -> Result<since::Since, SourceError>,
@@ -73,14 +80,14 @@ impl InputHistory {
 
     /// The changed files as a build of the revision needs them.
     pub(crate) fn former_files(&self, revision: &str) -> Result<FormerFiles, Failure> {
-        let since::Since { top, files } = since::read_without_renames(revision, &self.changes.top)
+        let since::Since { top, files, .. } = since::read_without_renames(revision, &self.changes.top)
             .map_err(|problem| super::source_error::to_failure(&problem))?;
         Ok(files.into_iter().map(|(path, bytes)| (top.join(path), bytes)).collect())
     }
 
     /// The absolute paths of the submodules that were added, removed or set to another commit.
-    pub(crate) fn changed_submodules(&self, revision: &str) -> Result<Vec<PathBuf>, Failure> {
-        let names = since::list_changed_submodules(revision, self.top())
+    pub(crate) fn changed_submodules(&self) -> Result<Vec<PathBuf>, Failure> {
+        let names = since::list_changed_submodules(&self.changes.base, self.top())
             .map_err(|problem| super::source_error::to_failure(&problem))?;
         Ok(names.iter().map(|name| self.top().join(name)).collect())
     }
@@ -126,35 +133,107 @@ impl InputHistory {
         gone
     }
 
-    /// The files of a blueprint as they were; none where nothing was changed.
-    pub(crate) fn old_blueprint(&self, named: &[PathBuf], now: &[Decoded]) -> Option<Vec<Decoded>> {
-        let mut is_same = true;
+    /// The added, changed, deleted and renamed files at or below a path, by names that start with that path.
+    pub(crate) fn changed_below(&self, path: &Path) -> Vec<PathBuf> {
+        let place = real_path(path);
+        let mut found = Vec::new();
+        for name in self.changes.files.keys().chain(self.changes.renames.keys()) {
+            if let Ok(below) = self.top().join(name).strip_prefix(&place) {
+                found.push(path.iter().chain(below).collect());
+            }
+        }
+        found
+    }
+
+    /// Whether the change deletes or renames a file at or below a path, or edits one.
+    pub(crate) fn has_changed_former_file(&self, path: &Path) -> bool {
+        let changed = self.changed_below(path);
+        changed.iter().any(|file| self.former_file(file).is_some())
+    }
+
+    /// Whether a commit would contain the file.
+    pub(crate) fn is_known_to_git(&self, file: &Path) -> Result<bool, Failure> {
+        let real = real_path(file);
+        let Ok(name) = real.strip_prefix(self.top()) else {
+            return Ok(false);
+        };
+        Ok(self.changes.files.contains_key(name) || self.tracked_files()?.contains(&paths::with_slashes(name)))
+    }
+
+    /// Whether the change touches a submodule or a linked directory that has a part of this path. git does not show
+    /// the former files in them.
+    pub(crate) fn hides_former_files(&self, path: &Path) -> Result<bool, Failure> {
+        let written = paths::normalize(path);
+        let is_changed_link = |above: &Path| {
+            let name = above.strip_prefix(self.top());
+            above.is_dir() && name.is_ok_and(|name| self.changes.files.get(name).is_some_and(Option::is_some))
+        };
+        let real = real_path(path);
+        let overlaps = |submodule: &PathBuf| real.starts_with(submodule) || submodule.starts_with(&real);
+        Ok(written.ancestors().any(is_changed_link) || self.changed_submodules()?.iter().any(overlaps))
+    }
+
+    /// The files of a blueprint as they were. A file that did not exist is left out.
+    pub(crate) fn former_blueprint(&self, named: &[PathBuf]) -> Vec<Decoded> {
         let mut former = Vec::new();
-        for decoded in now {
-            let name = &decoded.input.name;
-            let directory = &decoded.input.directory;
-            match self.old_contents(name) {
-                None => former.push(decoded.clone()),
-                Some(before) => {
-                    is_same = false;
-                    former.extend(before.map(|bytes| Decoded::new(name.clone(), bytes.to_vec(), directory.clone())));
-                }
+        for path in named {
+            match self.former_file(path).or_else(|| self.renamed_file(path)) {
+                Some(bytes) => former.push(Decoded::new(path.display().to_string(), bytes, None)),
+                None => former.extend(self.former_directory(path)),
             }
         }
-        for directory in named.iter().filter(|path| path.is_dir()) {
-            let is_read = |path: &Path| {
-                path.parent() == Some(directory) && path.extension().is_some_and(|e| e == "yaml" || e == "yml")
+        former
+    }
+
+    fn former_directory(&self, directory: &Path) -> Vec<Decoded> {
+        let mut files = BTreeSet::from_iter(inputs::list_files(&[directory.to_path_buf()]));
+        files.extend(self.changed_below(directory));
+        files.retain(|file| file.parent() == Some(directory) && inputs::is_blueprint_name(file));
+
+        // A file that moved into an existing directory was no part of the blueprint, but the whole directory may move.
+        let is_new = files.iter().all(|file| self.former_file(file).is_none());
+        let read = |file: &PathBuf| {
+            let bytes = if is_new {
+                self.renamed_file(file)
+            } else {
+                self.former_file(file)
             };
-            for (path, bytes) in self
-                .deleted_files(directory)
-                .into_iter()
-                .filter(|(path, _)| is_read(path))
-            {
-                is_same = false;
-                let shown = Some(directory.display().to_string());
-                former.push(Decoded::new(path.display().to_string(), bytes.to_vec(), shown));
+            let shown = directory.display().to_string();
+            Some(Decoded::new(file.display().to_string(), bytes?, Some(shown)))
+        };
+        files.iter().filter_map(read).collect()
+    }
+
+    /// What a renamed file contained under its former name.
+    fn renamed_file(&self, path: &Path) -> Option<Vec<u8>> {
+        self.former_file(&self.former_name(path)?)
+    }
+}
+
+impl FormerFileSource for InputHistory {
+    /// A file that git ignores counts as unchanged.
+    fn former_file(&self, path: &Path) -> Option<Vec<u8>> {
+        let since::Since {
+            top, renames, files, ..
+        } = &self.changes;
+        // The change may have edited a link or its target.
+        let places = [paths::normalize(path), real_path(path)];
+        for name in places.iter().filter_map(|place| place.strip_prefix(top).ok()) {
+            if let Some(current) = renames.get(name) {
+                return files.get(current)?.clone();
+            }
+            if let Some(bytes) = files.get(name) {
+                // A renamed file has the contents that were at another path.
+                return bytes.clone().filter(|_| self.former_name(&top.join(name)).is_none());
             }
         }
-        (!is_same).then_some(former)
+        path.is_file().then(|| std::fs::read(path).ok())?
+    }
+
+    fn former_name(&self, path: &Path) -> Option<PathBuf> {
+        let real = real_path(path);
+        let name = real.strip_prefix(self.top()).ok()?;
+        let (former, _) = self.changes.renames.iter().find(|(_, current)| *current == name)?;
+        Some(paths::relative_to_cwd(&self.top().join(former)))
     }
 }

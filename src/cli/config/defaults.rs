@@ -6,7 +6,7 @@ use super::CliConfig;
 use crate::cli::args::manifests::ManifestArgs;
 use crate::cli::args::recover::Recover;
 use crate::cli::args::skip::SkipValue;
-use crate::cli::args::{Check, Cli, Command, FindingsFormat, Rendering, parse_check_format};
+use crate::cli::args::{Check, Cli, Command, Diff, FindingsFormat, Rendering, parse_check_format};
 use crate::cli::chart_settings::ChartSettings;
 use crate::cli::excluded::Excluded;
 use crate::cli::output::Console;
@@ -74,9 +74,30 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
     {
         paths.clone_from(&args.manifests.entries);
     }
-    missing_argument(&cli.command).map_or(Ok(()), |(what, flag, field)| {
-        Err(Failure::new(format!("no {what} was named")).hint(format!("pass {flag}, or add {field} to .hagen.yaml")))
-    })
+    missing_argument(&cli.command).map_or(Ok(()), |missing| Err(describe_missing(missing)))
+}
+
+/// Fails if `diff` has no input. With a revision, [`apply_defaults`] leaves that to the command, because the change may
+/// have removed the inputs from the configuration.
+pub(crate) fn require_inputs(args: &Diff) -> Result<(), Failure> {
+    missing_input(args).map_or(Ok(()), |missing| Err(describe_missing(missing)))
+}
+
+/// What is missing, with the flag and the field that could supply it.
+type MissingArgument = (&'static str, &'static str, &'static str);
+
+const BLUEPRINT: MissingArgument = ("blueprint", "its <FILE>", "`blueprint: FILE`");
+
+fn describe_missing((what, flag, field): MissingArgument) -> Failure {
+    Failure::new(format!("no {what} was named")).hint(format!("pass {flag}, or add {field} to .hagen.yaml"))
+}
+
+fn missing_input(args: &Diff) -> Option<MissingArgument> {
+    match &args.manifests.paths {
+        Some(paths) if paths.is_empty() => Some(("file", "`--files PATH…`", "`files: [PATH]`")),
+        None if args.blueprint.files.is_empty() => Some((BLUEPRINT.0, "its <FILE> or `--files PATH…`", BLUEPRINT.2)),
+        _ => None,
+    }
 }
 
 /// The blueprint and the overlays that the command line names.
@@ -121,26 +142,23 @@ fn unnamed_blueprint(command: &mut Command) -> Option<&mut Vec<PathBuf>> {
         Command::Graph(args) => &mut args.blueprint.files,
         Command::Preflight(args) => &mut args.blueprint.files,
         Command::Check(args) if args.files.is_none() && !args.changed => &mut args.blueprint,
+        // Only a comparison of two revisions: a running system would have the overlays.
+        Command::Diff(args) if args.manifests.paths.is_none() && args.git_sources().next().is_some() => {
+            &mut args.blueprint.files
+        }
         _ => return None,
     };
     files.is_empty().then_some(files)
 }
 
-/// A missing required argument, with the flag and the field that could supply it.
-fn missing_argument(command: &Command) -> Option<(&'static str, &'static str, &'static str)> {
-    const BLUEPRINT: (&str, &str, &str) = ("blueprint", "its <FILE>", "`blueprint: FILE`");
-    const SYSTEM: (&str, &str, &str) = (BLUEPRINT.0, "its <FILE>, `--from SOURCE…` or `--live`", BLUEPRINT.2);
+fn missing_argument(command: &Command) -> Option<MissingArgument> {
+    const SYSTEM: MissingArgument = (BLUEPRINT.0, "its <FILE>, `--from SOURCE…` or `--live`", BLUEPRINT.2);
     Some(match command {
         Command::Validate(args) if args.blueprint.files.is_empty() => BLUEPRINT,
         Command::Upgrade(args) if args.files.is_empty() => BLUEPRINT,
         Command::Preflight(args) if args.blueprint.files.is_empty() => BLUEPRINT,
         Command::Assess(args) if args.blueprint.files.is_empty() && !args.constants => SYSTEM,
-        Command::Diff(args) if args.manifests.paths.as_ref().is_some_and(Vec::is_empty) => {
-            ("file", "`--files PATH…`", "`files: [PATH]`")
-        }
-        Command::Diff(args) if args.blueprint.files.is_empty() && args.manifests.paths.is_none() => {
-            (BLUEPRINT.0, "its <FILE> or `--files PATH…`", BLUEPRINT.2)
-        }
+        Command::Diff(args) if args.git_sources().next().is_none() => return missing_input(args),
         Command::Graph(args) if args.blueprint.files.is_empty() => SYSTEM,
         Command::Recover(Recover::Plan(args)) if args.blueprint.files.is_empty() && !args.again => BLUEPRINT,
         Command::Render(args) if args.blueprint.files.is_empty() => BLUEPRINT,
@@ -196,22 +214,11 @@ impl CliConfig {
                             .map(|(name, tree)| (name.clone(), self.resolve_path(tree)))
                             .collect();
                     }
-                    let output_for = |name: &String| settings.outputs.get(name);
-                    self.fill_path(
-                        &mut args.output,
-                        args.blueprint
-                            .environment
-                            .as_ref()
-                            .map_or(settings.output.as_ref(), output_for),
-                    );
                 }
+                let configured = self.output_of(&args.blueprint.files, args.blueprint.environment.as_deref());
+                args.output = args.output.take().or(configured);
             }
-            Command::Diff(args) if args.manifests.paths.is_some() => self.fill_manifests(&mut args.manifests),
-            Command::Diff(args) => {
-                self.fill_blueprint(&mut args.blueprint.files);
-                self.fill_rendering(&mut args.rendering);
-                args.field_manager = args.field_manager.take().or_else(|| settings.field_manager.clone());
-            }
+            Command::Diff(args) => self.fill_diff(args),
             Command::Recover(Recover::Plan(args)) => {
                 self.fill_blueprint(&mut args.blueprint.files);
                 self.fill_path(&mut args.templates, settings.templates.as_ref());
@@ -223,6 +230,32 @@ impl CliConfig {
             Command::Check(args) => self.fill_check(args),
             _ => {}
         }
+    }
+
+    pub(super) fn fill_diff(&self, args: &mut Diff) {
+        args.typed = Some(Box::new(args.clone()));
+        if args.manifests.paths.is_some() {
+            self.fill_manifests(&mut args.manifests);
+            return;
+        }
+        self.fill_blueprint(&mut args.blueprint.files);
+        self.fill_rendering(&mut args.rendering);
+        args.field_manager = args
+            .field_manager
+            .take()
+            .or_else(|| self.settings.field_manager.clone());
+        args.output = self.output_of(&args.blueprint.files, args.blueprint.environment.as_deref());
+    }
+
+    /// The output directory of an environment. Only the configured blueprint has one.
+    pub(super) fn output_of(&self, files: &[PathBuf], environment: Option<&str>) -> Option<PathBuf> {
+        let written = match environment {
+            Some(name) => self.settings.outputs.get(name),
+            None => self.settings.output.as_ref(),
+        };
+        written
+            .filter(|_| self.is_blueprint(files))
+            .map(|path| self.resolve_path(path))
     }
 
     fn fill_rendering(&self, args: &mut Rendering) {
@@ -272,7 +305,7 @@ impl CliConfig {
         charts
     }
 
-    fn fill_check(&self, args: &mut Check) {
+    pub(super) fn fill_check(&self, args: &mut Check) {
         let settings = &self.settings;
         args.typed = Some(Box::new(args.clone()));
         if args.blueprint.is_empty() && args.environment.is_none() {

@@ -2,12 +2,14 @@
 
 mod blueprint_files;
 mod defaults;
+mod former;
 mod settings;
 
 use std::path::{Path, PathBuf};
 
 pub(crate) use blueprint_files::{ConfiguredBlueprint, find_configured_blueprint};
-pub(crate) use defaults::apply_defaults;
+pub(crate) use defaults::{apply_defaults, require_inputs};
+pub(crate) use former::{FormerConfig, FormerFileSource};
 use settings::CliSettings;
 pub(crate) use settings::schema;
 
@@ -15,6 +17,8 @@ use super::args::{Configured, FindingsFormat};
 use super::config_name::{MISSPELT, NAMES};
 use super::output::Console;
 use super::{Failure, inputs, paths};
+use crate::blueprint::load::Input;
+use crate::diagnostics::Diagnostic;
 use crate::document::{Document, Node, NodeKind, Source, Span, yaml};
 use crate::report::Section;
 
@@ -27,8 +31,20 @@ struct CliConfig {
 }
 
 impl CliConfig {
+    fn new(file: &Path, settings: CliSettings, document: Document) -> Self {
+        Self {
+            settings,
+            document,
+            directory: paths::normalize(&file.join("..")),
+        }
+    }
+
     /// The file that was named, or the nearest one from a directory up to the top of the repository.
     fn find_file(flags: &Configured, directory: &Path) -> Option<PathBuf> {
+        Self::find_file_by(flags, directory, Path::is_file)
+    }
+
+    fn find_file_by(flags: &Configured, directory: &Path, is_file: impl Fn(&Path) -> bool) -> Option<PathBuf> {
         if flags.no_config || flags.config.is_some() {
             return flags.config.clone();
         }
@@ -42,7 +58,7 @@ impl CliConfig {
             .take(steps)
             .flat_map(|directory| NAMES.map(|name| directory.join(name)));
         files
-            .find(|file| file.is_file())
+            .find(|file| is_file(file))
             .map(|file| paths::relative_to_cwd(&file))
     }
 
@@ -57,25 +73,7 @@ impl CliConfig {
         if decoded.fault.is_some() {
             return Err(Failure::new(format!("{} is not UTF-8 text of at most 4 MiB", file.display())).hint(HINT));
         }
-        let source = Source::new(decoded.input.name, decoded.input.text);
-        let is_empty = source
-            .text
-            .lines()
-            .map(str::trim)
-            .all(|line| matches!(line, "" | "---") || line.starts_with('#'));
-        let (root, problems) = if is_empty {
-            (None, Vec::new())
-        } else {
-            yaml::parse(&source, 0)
-        };
-        let root = root.unwrap_or(Node {
-            span: Span::default(),
-            kind: NodeKind::Map(Vec::new()),
-        });
-        let document = Document {
-            sources: vec![source],
-            root,
-        };
+        let (document, problems) = parse_document(decoded.input);
         match if problems.is_empty() {
             CliSettings::from_node(&document.root)
         } else {
@@ -83,11 +81,7 @@ impl CliConfig {
         } {
             Ok(settings) => {
                 output.detail(&format!("configuration: {}", file.display()));
-                Ok(Self {
-                    settings,
-                    document,
-                    directory: paths::normalize(&file.join("..")),
-                })
+                Ok(Self::new(file, settings, document))
             }
             Err(findings) => {
                 output.print_findings(
@@ -122,4 +116,28 @@ impl CliConfig {
                 .join(written.as_ref().to_string_lossy().replace('\\', "/")),
         )
     }
+}
+
+/// Returns the tree and the syntax errors. A file with only comments is an empty configuration.
+fn parse_document(input: Input) -> (Document, Vec<Diagnostic>) {
+    let source = Source::new(input.name, input.text);
+    let is_empty = source
+        .text
+        .lines()
+        .map(str::trim)
+        .all(|line| matches!(line, "" | "---") || line.starts_with('#'));
+    let (root, problems) = if is_empty {
+        (None, Vec::new())
+    } else {
+        yaml::parse(&source, 0)
+    };
+    let root = root.unwrap_or(Node {
+        span: Span::default(),
+        kind: NodeKind::Map(Vec::new()),
+    });
+    let document = Document {
+        sources: vec![source],
+        root,
+    };
+    (document, problems)
 }

@@ -171,7 +171,11 @@ impl InspectedDatastores {
                 ReadFailure::Failed(_) => true,
             };
             if !is_error && !required.contains(&manifest.live_kind()) {
-                self.comparison.add_gap(&subject, &failure.to_string());
+                if matches!(failure, ReadFailure::Forbidden(_)) {
+                    self.comparison.add_data_gap(&subject, &failure.to_string());
+                } else {
+                    self.comparison.add_gap(&subject, &failure.to_string());
+                }
                 continue;
             }
 

@@ -126,7 +126,7 @@ pub(super) fn compare_nodes(
 ) -> Comparison {
     let mut all = Comparison::default();
     let Some(declared) = Declared::in_directory(set, &manifest.directory) else {
-        all.add_gap(&manifest.directory, "its roles.json cannot be read");
+        all.add_data_gap(&manifest.directory, "its roles.json cannot be read");
         return all;
     };
 

@@ -1,7 +1,10 @@
 //! Compares hand-written manifests with an earlier revision, and rates the risk of each difference.
 //!
 //! The fields of an object are compared and rated as those of rendered output are. `lowering` then lets all but a few
-//! of those ratings pass, and `hazards` raises what endangers data. `removal` rates the objects that leave the files.
+//! of those ratings pass, and `hazards` explains the losses that hagen knows. That is all for a stateless object. Where
+//! `stakes` finds data, `review` also stops every change that `harmless` does not list.
+//!
+//! `removal` rates the objects that leave the files.
 //! An object that does not change can still be lost through the objects around it: `ownership` and `replacement`
 //! compare its deployers, and `providers` what it needs.
 
@@ -14,6 +17,7 @@ mod config_files;
 mod configs;
 mod environment;
 mod fields;
+mod harmless;
 mod hazards;
 mod index;
 mod job_configs;
@@ -29,9 +33,13 @@ mod pruning;
 mod releases;
 mod removal;
 mod replacement;
+mod review;
 mod roles;
 mod settings;
 pub(crate) mod sides;
+mod stakes;
+mod uncompared;
+pub(crate) mod unwatched;
 pub(crate) mod value_paths;
 
 use std::collections::BTreeSet;
@@ -57,7 +65,7 @@ struct EnvironmentChanges {
 impl EnvironmentChanges {
     fn add(&mut self, object: &ManifestObject, what: ChangeKind, changes: Vec<LocatedChange>) {
         // Of several equally dangerous changes, the first gives the line.
-        let Some(worst) = changes.iter().rev().max_by_key(|located| located.change.graded.risk) else {
+        let Some(worst) = changes.iter().rev().max_by_key(|located| located.change.severity()) else {
             self.same += 1;
             return;
         };
@@ -144,5 +152,6 @@ pub(crate) fn compare_sides(sides: &ManifestSides) -> Comparison {
     }
     all.differences
         .extend(sides.config_files.iter().filter_map(ConfigFile::to_difference));
+    uncompared::request_reviews(sides, &mut all.differences);
     all
 }

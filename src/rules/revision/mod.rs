@@ -4,9 +4,11 @@ mod identity;
 mod inventory;
 mod sighting;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::level::lower;
+use super::waiver;
+use crate::blueprint::raw::Policy;
 use crate::diagnostics::{BaselineState, Diagnostic, Level, NotableFault, Place};
 use crate::document::Document;
 pub(crate) use inventory::RevisionInventory;
@@ -15,6 +17,8 @@ use sighting::{FaultKey, FindingSighting};
 /// The findings of an earlier revision, and what existed then and exists now.
 pub(crate) struct RevisionComparison {
     old_findings: BTreeMap<FaultKey, Vec<FindingSighting>>,
+    /// The keys of its waivers.
+    old_waivers: BTreeSet<String>,
     before: RevisionInventory,
     now: RevisionInventory,
 }
@@ -30,15 +34,20 @@ impl RevisionComparison {
     pub(crate) const fn new(before: RevisionInventory, now: RevisionInventory) -> Self {
         Self {
             old_findings: BTreeMap::new(),
+            old_waivers: BTreeSet::new(),
             before,
             now,
         }
     }
 
     /// Adds findings of the earlier revision, which must use the current file names.
-    pub(crate) fn add_old(&mut self, document: &Document, environment: Option<&str>, findings: &[Diagnostic]) {
-        let unwaived = findings.iter().filter(|finding| finding.waived.is_none());
-        let mut sightings: Vec<_> = unwaived
+    pub(crate) fn add_old<'a>(
+        &mut self,
+        document: &Document,
+        environment: Option<&str>,
+        findings: impl Iterator<Item = &'a Diagnostic>,
+    ) {
+        let mut sightings: Vec<_> = findings
             .map(|finding| FindingSighting::new(document, environment, finding))
             .collect();
         share_first_use_levels(&mut sightings);
@@ -48,6 +57,18 @@ impl RevisionComparison {
                 .or_default()
                 .push(sighting);
         }
+    }
+
+    pub(crate) fn add_old_waivers(&mut self, policy: &Policy, document: &Document) {
+        let (waivers, _) = waiver::all(policy, document);
+        self.old_waivers
+            .extend(waivers.iter().map(|waiver| waiver.key().to_owned()));
+    }
+
+    /// Whether a waiver that the earlier revision lacks covers the finding.
+    pub(crate) fn has_new_waiver(&self, finding: &Diagnostic) -> bool {
+        let waived = finding.waived.as_ref();
+        waived.is_some_and(|waived| !self.old_waivers.contains(&waived.key))
     }
 
     /// Lowers the warnings that come with an improvement, because nothing that runs gets worse by them: the only pod

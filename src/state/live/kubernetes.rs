@@ -111,6 +111,7 @@ impl ClusterReader {
         let mut untried = FailureSummary::default();
         let mut failed = FailureSummary::default();
         let mut hidden = FailureSummary::default();
+        let mut dry_runs = DryRunResults::default();
         for known in kinds.values().flatten() {
             // Anybody's autoscaler may work against a rendered workload.
             let is_autoscaler = matches!(&*known.resource.kind, "HorizontalPodAutoscaler" | "ScaledObject");
@@ -127,11 +128,13 @@ impl ClusterReader {
                         .into_iter()
                         .filter_map(|value| Some((ObjectId::of(&value)?, value))),
                 ),
-                Err(error) if is_code(&error, 403) => unlisted.add(known.resource.kind.clone(), error_message(&error)),
+                Err(error) if is_code(&error, 403) => {
+                    dry_runs.unlisted.insert(known.resource.kind.clone());
+                    unlisted.add(known.resource.kind.clone(), error_message(&error));
+                }
                 Err(error) => failed.add(format!("all {}", known.resource.plural), error_message(&error)),
             }
         }
-        let mut dry_runs = DryRunResults::default();
         let answers: Vec<ObjectLookup> = stream::iter(&cluster.objects)
             .filter_map(async |object| Some((ObjectId::of(object)?, object)))
             .map(|(id, object)| self.inspect_object(id, object, &kinds, &objects))

@@ -209,6 +209,13 @@ fn what_was_not_read_is_never_called_equal() {
             .lacks("no difference");
     }
 
+    for (accepted, status) in [("", 1), (" --accept-unrated live", 0)] {
+        cluster
+            .diff(&format!("kubernetes --max-risk failover{accepted}"))
+            .exits(status)
+            .prints("hagen could not read this");
+    }
+
     cluster.forbidden.clear();
     cluster.outputs.remove("redis-queue-1-0/redis");
     cluster

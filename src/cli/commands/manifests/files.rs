@@ -70,7 +70,7 @@ impl<'a> ChangedFiles<'a> {
             names: Rc::new(NamedPaths(named.collect())),
             known: Arc::new(all.iter().cloned().collect()),
             selected: BTreeSet::new(),
-            submodules: request.history.changed_submodules(request.revision)?,
+            submodules: request.history.changed_submodules()?,
             request,
         };
         files.selected = all.into_iter().filter(|path| files.is_selected(path)).collect();

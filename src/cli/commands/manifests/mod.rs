@@ -8,9 +8,11 @@ mod failures;
 mod files;
 mod gaps;
 mod objects;
+mod reach;
 mod regressions;
 mod removals;
 mod request;
+mod scope;
 mod sides;
 mod unevaluated;
 mod unread_files;
@@ -22,28 +24,37 @@ use crate::cli::args::Diff;
 use crate::cli::args::manifests::ManifestArgs;
 use crate::cli::excluded::ExcludedNames;
 use crate::cli::output::Console;
-use crate::cli::{ExitStatus, Failure, inputs, paths};
-use crate::diff::Masks;
+use crate::cli::{ExitStatus, Failure, config, inputs, paths};
+use crate::diff::HandwrittenMasks;
 use crate::diff::handwritten::compare_sides;
 use crate::diff::handwritten::sides::ManifestSides;
 use crate::report::diff::ManifestReport;
 use crate::report::{DiffFormat, one_line};
 use request::{SidesBuild, SidesRequest};
+use scope::ComparedScope;
 
 /// The start of a file that is searched for a sign of a manifest.
 const SEARCHED_BYTES: u64 = 1 << 20;
 
 /// Reads both sides, compares them, and reports.
 pub(crate) fn run(args: &Diff, console: &mut Console) -> Result<ExitStatus, Failure> {
-    let options = &args.manifests;
-    let paths = options.paths.as_deref().unwrap_or_default();
     let revision = parse_revision(&args.against)?;
+    let named = args.manifests.paths.as_deref().unwrap_or_default();
+    let history = InputHistory::read_against(revision, named)
+        .map_err(|failure| config::require_inputs(args).err().unwrap_or(failure))?;
+    let scope = ComparedScope::new(args, &history);
+    let options = &scope.options;
+    let paths = options.paths.as_deref().unwrap_or_default();
+    if paths.is_empty() {
+        config::require_inputs(args)?;
+    }
+
     let request = SidesRequest {
         paths,
         excluded: &options.excluded,
         excluded_names: &ExcludedNames::new(options.exclude_directories.as_deref(), paths),
         revision,
-        history: &InputHistory::read_against(revision, paths)?,
+        history: &history,
     };
     let empty_paths = find_empty_paths(&request)?;
     let mut sides = read_sides(&request, options, console)?;
@@ -51,8 +62,9 @@ pub(crate) fn run(args: &Diff, console: &mut Console) -> Result<ExitStatus, Fail
     sides.uncompared.dedup();
 
     let mut comparison = compare_sides(&sides);
+    comparison.differences.extend(scope.review(&sides));
     comparison.accept_unrated(&args.accept_unrated);
-    Masks::hide_handwritten(&mut comparison.differences, &sides.secrets, args.show_variables);
+    let mut masks = HandwrittenMasks::hide_all(&mut comparison.differences, &sides, args.show_variables);
     let objectives = args
         .fail_on_regression
         .then(|| regressions::compare_objectives(&sides, options));
@@ -66,7 +78,7 @@ pub(crate) fn run(args: &Diff, console: &mut Console) -> Result<ExitStatus, Fail
         requires_coverage: options.require_coverage,
         objectives,
     };
-    hide_in_messages(&mut report, &sides.secrets);
+    hide_in_messages(&mut report, &mut masks);
     print_report(args, &mut report, console);
 
     if !report.broken.is_empty() {
@@ -172,8 +184,7 @@ fn is_manifest(file: &Path, bytes: &[u8]) -> bool {
 }
 
 /// A message may quote a file, or a name that a build took from a Secret.
-fn hide_in_messages(report: &mut ManifestReport, secrets: &[String]) {
-    let mut mask = Masks::for_messages(secrets);
+fn hide_in_messages(report: &mut ManifestReport, masks: &mut HandwrittenMasks) {
     let comparison = &mut report.comparison;
     let mut messages = Vec::from_iter(&mut report.broken);
     messages.extend(comparison.notes.iter_mut().chain(&mut comparison.unknown));
@@ -183,12 +194,12 @@ fn hide_in_messages(report: &mut ManifestReport, secrets: &[String]) {
     if let Some(objectives) = &mut report.objectives {
         messages.extend(&mut objectives.gaps);
         for regression in &mut objectives.regressions {
-            regression.items = regression.items.iter().map(|item| mask(item)).collect();
+            regression.items = regression.items.iter().map(|item| masks.mask_text(item)).collect();
         }
     }
 
     for message in messages {
-        *message = mask(message);
+        *message = masks.mask_text(message);
     }
 }
 
