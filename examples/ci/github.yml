@@ -29,12 +29,8 @@ jobs:
           persist-credentials: false
       - uses: OWNER/hagen/examples/ci@v0.7.0
         with:
-          since: true
+          # The job stops data loss, an outage, a broken objective and a new error by default. This adds new warnings.
           fail-on: warning
-          # This stops a deleted database or a major upgrade, in a blueprint and in hand-written manifests.
-          # `brief-outage` also lets patch updates of a blueprint's databases pass, and still stops data loss.
-          max-risk: rolling-restart
-          fail-on-regression: true
           # The action renders again on the branches of these bots. Leave both inputs out if it must never push.
           bots: |
             renovate[bot]

@@ -13,10 +13,6 @@ include:
     file: examples/ci/templates/hagen.yml
     inputs:
       releases: https://github.com/OWNER/hagen/releases/download
-      since: true
+      # The job stops data loss, an outage, a broken objective and a new error by default. This adds new warnings.
       fail-on: warning
-      # This stops a deleted database or a major upgrade, in a blueprint and in hand-written manifests.
-      # `brief-outage` also lets patch updates of a blueprint's databases pass, and still stops data loss.
-      max-risk: rolling-restart
-      fail-on-regression: true
       bots: renovate-bot

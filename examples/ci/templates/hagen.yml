@@ -25,21 +25,22 @@ spec:
       description: More arguments of `hagen check`, one on each line.
       default: ""
     since:
-      description: Fail only on findings that the change brought.
+      description: Fail only on findings that the change introduced, and on those that it introduces and also waives.
       type: boolean
-      default: false
+      default: true
     fail-on:
       description: The lowest level of a finding that stops a merge request, such as `warning`.
       default: ""
     max-risk:
       description: >-
-        The highest risk with which a merge request may merge, such as `rolling-restart`. It applies to rendered output and to
-        hand-written manifests. `brief-outage` also lets patch updates of a blueprint's databases pass.
-      default: ""
+        The highest risk with which a merge request may merge, such as `rolling-restart`. It applies to a blueprint and to
+        hand-written manifests. `brief-outage` also lets patch updates of a blueprint's databases pass. An empty value turns
+        this gate off.
+      default: rolling-restart
     fail-on-regression:
       description: Stop a merge request that breaks, loosens or removes an objective.
       type: boolean
-      default: false
+      default: true
     accept-label:
       description: The label with which a reviewer lets one merge request pass these three gates.
       default: hagen-accept-risk

@@ -351,6 +351,34 @@ def bumps(kind):
     answers(repo.play(bot=True), "Do not merge:", "does not select", "(`k8s/old.yaml:", "notes-db", "outage")
 
 
+def without_output():
+    """the default inputs gate a blueprint without committed output in every environment; the label accepts what stops"""
+    repo = Repository("github", {".hagen.yaml": f"version: {VERSION}\nblueprint: b.yaml\n", "b.yaml": BLUEPRINT})
+    repo.commit({"b.yaml": NEW_DIGEST.replace("  staging:", "  preview:")})
+    assert "0123abcd" in answers(repo.play(), "May merge:").partition("## Environment `preview`")[2]
+    repo.commit({"b.yaml": BLUEPRINT.partition("\nenvironments:")[0]})
+    report = answers(repo.play(), "Do not merge:", "environment staging")
+    assert report.rstrip().endswith("adds the label `hagen-accept-risk`."), report
+    repo = Repository("github", {".hagen.yaml": f"version: {VERSION}\nblueprint: b.yaml\n", "b.yaml": INVALID})
+    repo.commit({"b.yaml": BLUEPRINT})
+    report = answers(repo.play({"fail-on": ""}), "Do not merge:", "cannot be rendered")
+    assert "--accept" not in report, report
+    repo.forge.labels = ["hagen-accept-risk"]
+    answers(repo.play(), "May merge, because the label")
+
+
+def own_waiver():
+    """a change that hides its own error needs the label, and then passes the queue; an open error needs a correction"""
+    repo = Repository("github", MANIFESTS)
+    repo.commit({"k8s/new.yaml": FAULTY})
+    assert "The label accepts no error" in answers(repo.play(), "Do not merge:").splitlines()[-1]
+    repo.commit({".hagen.yaml": MANIFESTS[".hagen.yaml"] + "exclude: [new.yaml]\n"})
+    answers(repo.play(), "Do not merge:", "this change hides that")
+    passes(repo.play(event="merge_group"))
+    repo.forge.labels = ["hagen-accept-risk"]
+    answers(repo.play(), "May merge, because the label", "this change hides that")
+
+
 def beside_blueprint():
     """hand-written files are rated beside a blueprint, whose output is rated only once although it lies among them"""
     repo = Repository("github", MANIFESTS | {".hagen.yaml": CONFIG + "files: [.]\n", "blueprint.yaml": BLUEPRINT})
@@ -445,7 +473,7 @@ def hooks():
 
 
 def gate(kind):
-    """the gate stops each harmful pull request and no other; a label accepts a risk, and old pipelines have no gate"""
+    """the gate stops each harmful pull request and no other; a label accepts a risk, and inputs turn the gates off"""
     files = {".hagen.yaml": CONFIG, "blueprint.yaml": pull_requests.BLUEPRINT}
     pull_requests.play_all(Repository(kind, files), passes)
 
@@ -504,7 +532,7 @@ def main():
         return 1
     on_both = gate, bots, one_comment, by_inputs, by_hand, deleted_database, bumps
     cases = [(case, kind) for case in on_both for kind in ("github", "gitlab")]
-    cases += [(case,) for case in (beside_blueprint, own_jobs, definitions, downloads, hooks, guide)]
+    cases += [(case,) for case in (without_output, own_waiver, beside_blueprint, own_jobs, definitions, downloads, hooks, guide)]
     cases = [case for case in cases if not sys.argv[3:] or case[0].__name__ in sys.argv[3:]]
     with ThreadPoolExecutor(3) as pool:
         return int(not all(list(pool.map(lambda case: attempt(*case), cases))))
