@@ -388,7 +388,7 @@ engines:
     directories: [/data, /bitnami/redis, /var/lib/redis]
     movedBy: [dir, DATA_DIR]
     layouts:
-      - {images: [redis], mountPath: /data, isVolume: true}
+      - {images: [redis], mountPath: /data, isVolume: true, passesArguments: true}
       - {images: [bitnami/redis], mountPath: /bitnami/redis/data}
     locksData: true
   - name: valkey
@@ -400,7 +400,7 @@ engines:
     directories: [/data, /bitnami/valkey, /var/lib/valkey, /var/lib/redis]
     movedBy: [dir, DATA_DIR]
     layouts:
-      - {images: [valkey/valkey], mountPath: /data}
+      - {images: [valkey/valkey], mountPath: /data, passesArguments: true}
       - {images: [bitnami/valkey], mountPath: /bitnami/valkey/data}
     locksData: true
   - name: mysql

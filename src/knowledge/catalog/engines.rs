@@ -71,4 +71,6 @@ pub(crate) struct KnownLayout {
     pub subdirectory: String,
     /// Whether the mount path is a `VOLUME`, which the runtime mounts over a claim further up.
     pub is_volume: bool,
+    /// Whether the entry point only passes its arguments on to the server, and adds no configuration file.
+    pub passes_arguments: bool,
 }

@@ -1,6 +1,7 @@
 //! Rules for Redis.
 
 mod comment_behind_a_value;
+mod configuration_is_not_loaded;
 mod eviction_loses_kept_data;
 mod kept_data_is_not_persisted;
 mod lost_shard_looks_healthy;
@@ -58,6 +59,7 @@ pub(crate) static RULES: &[&Rule] = &[
     &sentinels_decide_alone_or_never::RULE,
     &replicas_without_a_primary::RULE,
     &sentinel_watches_its_own_host::RULE,
+    &configuration_is_not_loaded::RULE,
     &redis_rejects_a_setting::RULE,
     &peers_cannot_log_in::RULE,
     &sentinels_cannot_promote::RULE,

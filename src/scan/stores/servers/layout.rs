@@ -39,19 +39,21 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         release_numbers(self.engine, self.main.image()).first().copied()
     }
 
-    /// `None` for an unknown image or version, and if a command or a configuration may move the data.
-    fn image_layout(&self) -> Option<&'static KnownLayout> {
-        let main = &self.main;
-        let image = ImageName::parse(main.image());
+    /// `None` for an unknown image or version.
+    pub(super) fn listed_layout(&self) -> Option<&'static KnownLayout> {
+        let image = ImageName::parse(self.main.image());
         // The next pull of a tag without a version brings the newest one.
         let is_newest = !image.has_digest && matches!(image.tag, "" | "latest" | "alpine");
         let version = self.major_version().or(is_newest.then_some(u32::MAX));
         let name = short_name(image.repository);
-        let layout = self
-            .engine
-            .layouts
-            .iter()
-            .find(|layout| layout.images.contains(&name) && layout.since <= version)?;
+        let mut layouts = self.engine.layouts.iter();
+        layouts.find(|layout| layout.images.contains(&name) && layout.since <= version)
+    }
+
+    /// The layout of its image, unless a command or a configuration may move the data.
+    fn image_layout(&self) -> Option<&'static KnownLayout> {
+        let main = &self.main;
+        let layout = self.listed_layout()?;
         let program = main
             .container
             .at("command")

@@ -2,6 +2,7 @@
 
 pub(crate) mod layout;
 mod redis_directives;
+mod redis_files;
 
 use crate::knowledge::catalog::catalog;
 use crate::knowledge::engines::{EngineFamily, KnownEngine, ROLE_VARIABLES, is_dataless_role, lists_word};
@@ -42,6 +43,8 @@ pub(crate) struct ServerPod<'a, T> {
     /// A Sentinel beside the server.
     pub sentinel: Option<ContainerView<'a, T>>,
     pub init: Vec<ContainerView<'a, T>>,
+    /// Set if the server is known to load no configuration file. It has the mounted ones, which `main` then lacks.
+    pub unloaded_files: Option<Vec<ContainerText<'a>>>,
 }
 
 /// The first word of each command. Start scripts are read by lines, so that one unusual construct hides nothing.
@@ -167,14 +170,16 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
             .filter(|view| find_engine(view.container).is_some_and(|other| other.family == engine.family))
             .partition(|view| engine.family == EngineFamily::Redis && runs_sentinel(view));
         let main = others.into_iter().find(|view| runs_server(view, engine));
-        let server = Self {
+        let mut server = Self {
             engine,
             is_sentinel: main.is_none(),
             main: main.or_else(|| sentinels.pop())?,
             sentinel: sentinels.pop(),
             init: ContainerView::read_all(&pod, find, "initContainers"),
+            unloaded_files: None,
             pod,
         };
+        server.set_unloaded_files_aside();
         let is_dataless = ROLE_VARIABLES
             .iter()
             .filter_map(|name| server.variable(&[*name]))
@@ -197,6 +202,7 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
             is_sentinel: false,
             sentinel: take("sentinel"),
             init: ContainerView::read_all(&pod, find, "initContainers"),
+            unloaded_files: None,
             pod,
         })
     }
@@ -229,9 +235,11 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         all.find_map(|name| self.main.variable(&name).filter(|value| !value.is_empty()))
     }
 
-    /// The containers that configure the server, in the order in which they run.
+    /// The containers that configure the server, in the order in which they run. An init container can do so only
+    /// through a file.
     pub(crate) fn views(&self) -> impl Iterator<Item = &ContainerView<'a, T>> {
-        self.init.iter().chain([&self.main])
+        let init = self.init.iter().filter(|_| self.unloaded_files.is_none());
+        init.chain([&self.main])
     }
 
     /// Whether a Redis is told to keep an append-only file. `None` if its image decides.
