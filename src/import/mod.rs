@@ -21,6 +21,7 @@ pub(crate) mod origins;
 mod placeholders;
 mod places;
 mod proposals;
+mod refusals;
 mod regions;
 pub(crate) mod releases;
 pub(crate) mod repair;
@@ -156,6 +157,8 @@ pub(crate) struct ImportOptions<'a> {
     /// The services whose dependencies an overlay states in full.
     pub answered: &'a BTreeSet<String>,
     pub stated: StatedFacts,
+    /// Without it, no object is marked as unable to run.
+    pub find_refusals: Option<refusals::FindRefusals>,
 }
 
 fn explain_empty(
@@ -237,7 +240,7 @@ pub(crate) fn import_blueprint(
         origins,
         places,
         prospects,
-    } = namespaces::draft_system(&indexed, &controllers, options.answered);
+    } = namespaces::draft_system(&indexed, &controllers, options);
     let objects = &indexed[0];
     let left_out = Vec::from_iter(controllers.iter().flat_map(|found| found.left_out.clone()));
     let conflicts = Vec::from_iter(indexed.iter().flat_map(|objects| objects.conflicts.clone()));

@@ -10,7 +10,7 @@ use super::objects::NamespaceObjects;
 use super::origins::{LocatedOrigins, Origin};
 use super::places::{self, ClusterPlaces};
 use super::workload::{ImportedWorkload, RelatedObjects};
-use super::{needs, placeholders, regions, shared_spreads, stores, workload_origins};
+use super::{ImportOptions, needs, placeholders, refusals, regions, shared_spreads, stores, workload_origins};
 use crate::kubernetes::selector::NAMESPACE_NAME;
 use crate::path;
 use crate::scan::stores::read_stores;
@@ -141,11 +141,10 @@ pub(super) struct SystemDraft<'a> {
     pub prospects: MigrationProspects,
 }
 
-/// `answered` are the services whose dependencies an overlay states in full.
 pub(super) fn draft_system<'a>(
     namespaces: &[NamespaceObjects<'_>],
     controllers: &'a [PodControllers<'_>],
-    answered: &BTreeSet<String>,
+    options: &ImportOptions<'_>,
 ) -> SystemDraft<'a> {
     let mut store_names = BTreeSet::new();
     let mut drafts = Vec::new();
@@ -165,7 +164,7 @@ pub(super) fn draft_system<'a>(
     needs::infer_needs(
         namespaces,
         &mut drafts,
-        stores::unseen::UnseenStores::new(store_names, answered),
+        stores::unseen::UnseenStores::new(store_names, options.answered),
     );
     let region = regions::primary_region(&namespaces[0], &drafts).to_owned();
     let mut cluster = ClusterPlaces::new(&namespaces[0], &drafts);
@@ -178,6 +177,9 @@ pub(super) fn draft_system<'a>(
         stores::extend_short_retentions(draft);
         places::import_places(objects, draft, &mut cluster);
         placeholders::mark_unknown(objects, draft);
+        if let Some(find) = options.find_refusals {
+            refusals::mark_refused(objects, draft, find);
+        }
     }
     cluster.add_origins(&mut drafts[0].origins);
     let mut claim_names = BTreeSet::from_iter(drafts.iter().flat_map(|draft| draft.claim_templates.clone()));

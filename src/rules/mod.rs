@@ -12,6 +12,7 @@ pub(crate) mod level;
 mod measure;
 mod merged_clusters;
 pub(crate) mod policy;
+pub(crate) mod refusals;
 mod rego_ids;
 pub mod rendered;
 pub(crate) mod revision;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::diagnostics::Place;
-use crate::document::Node;
+use crate::document::{Node, Span};
 use crate::kubernetes::kinds::{WORKLOADS, template_path};
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::{FileSet, Kind};
@@ -13,6 +13,14 @@ use crate::scan::{FileSet, Kind};
 pub(crate) struct Object<'a> {
     /// The root node.
     pub node: &'a Node,
+}
+
+/// An object that cannot run as it is written.
+pub(crate) struct RefusedObject<'a> {
+    pub object: Object<'a>,
+    /// The id of the rule that says so.
+    pub rule: &'static str,
+    pub span: Span,
 }
 
 impl<'a> Object<'a> {

@@ -10,8 +10,9 @@ use super::acceptance::ScenarioRisks;
 use super::availability::assess_availability;
 use super::model::{self, Assessment, Figure, Row, SCHEMA, Target};
 use super::recovery::{plan_rebuild, plan_recovery};
-use super::references::{find_uncalled_stores, find_unread_references};
+use super::references::{UnreadWait, find_uncalled_stores, find_unread_references, find_unread_waits};
 use super::row_groups::CaveatSets;
+use super::standing::Standing;
 use super::unjudged::find_unjudged;
 use super::urgency::is_notable;
 use crate::assess::derivation::Actor;
@@ -147,8 +148,25 @@ fn is_adopted(blueprint: &Blueprint, item: &str) -> bool {
         .is_some_and(|service| service.spec.adopted.is_some())
 }
 
+/// By the item that waits.
+type UnreadWaits = BTreeMap<String, UnreadWait>;
+
+fn would_pass(impact: &Impact<'_>, rto: Option<&Target>) -> bool {
+    let standing = Figure::new(impact.derivation(), rto.cloned()).standing();
+    matches!(standing, Standing::Holds | Standing::HoldsIf)
+}
+
+fn add_unread_wait(row: &mut Row, wait: &UnreadWait) {
+    let outage = row.outage.derivation.clone().in_parallel(wait.outage.clone());
+    row.outage = Figure::new(outage, row.outage.target.clone());
+    if row.items.contains(&wait.cause) {
+        let own = row.own_outage.take().unwrap_or_default();
+        row.own_outage = Some(own.in_parallel(wait.outage.clone()));
+    }
+}
+
 pub(super) fn case_rows(system: &System<'_>, scenario: Scenario, case: &FaultCase) -> Vec<Row> {
-    rows_with_risks(system, scenario, case, &ScenarioRisks::default())
+    rows_with_risks(system, scenario, case, &ScenarioRisks::default(), &UnreadWaits::new())
 }
 
 /// The RTO and the RPO that apply to an item after a fault.
@@ -209,6 +227,8 @@ struct RowKey<'a> {
     /// The RTO and the RPO.
     targets: [Option<Target>; 2],
     accepted_risks: BTreeSet<&'a AcceptedRisk>,
+    /// The service whose unknown dependencies leave the outage open, and whether that is the item itself.
+    unread_cause: Option<(&'a str, bool)>,
 }
 
 /// The rows for one fault: the outage and data loss of each affected item, its objectives, and the accepted risks
@@ -216,7 +236,13 @@ struct RowKey<'a> {
 ///
 /// A row is built from its first item alone, and later items join it only if their `RowKey` is equal. Grouping by
 /// time alone would show one service with the objective, the assumptions or the accepted risk of another service.
-fn rows_with_risks(system: &System<'_>, scenario: Scenario, case: &FaultCase, risks: &ScenarioRisks<'_>) -> Vec<Row> {
+fn rows_with_risks(
+    system: &System<'_>,
+    scenario: Scenario,
+    case: &FaultCase,
+    risks: &ScenarioRisks<'_>,
+    unread: &UnreadWaits,
+) -> Vec<Row> {
     let impacts = propagate_impacts(system, case);
     let mut rows = Vec::<Row>::new();
     let mut row_indexes = BTreeMap::<RowKey<'_>, usize>::new();
@@ -227,6 +253,8 @@ fn rows_with_risks(system: &System<'_>, scenario: Scenario, case: &FaultCase, ri
         let is_service = ItemRef::service_name(item).is_some();
         let outages = impact.causes.iter().map(|cause| cause.outage());
         let loss = impact.own.and_then(|effect| effect.loss.as_ref());
+        // An outage that is too long or unknown already keeps its cause, and the advice on that.
+        let wait = unread.get(item).filter(|_| would_pass(impact, targets[0].as_ref()));
         let key = RowKey {
             datastore: if is_service { None } else { Some(item) },
             outage: impact.outage,
@@ -236,6 +264,7 @@ fn rows_with_risks(system: &System<'_>, scenario: Scenario, case: &FaultCase, ri
             loss: loss.map(|loss| (loss.time, caveats.number_of(loss))),
             targets: targets.clone(),
             accepted_risks: risks.find(case, item, impact),
+            unread_cause: wait.map(|wait| (wait.cause.as_str(), wait.cause == *item)),
         };
 
         match row_indexes.entry(key) {
@@ -243,6 +272,9 @@ fn rows_with_risks(system: &System<'_>, scenario: Scenario, case: &FaultCase, ri
             Entry::Vacant(index) => {
                 index.insert(rows.len());
                 let mut row = build_row(case, item.clone(), impact, targets);
+                if let Some(wait) = wait {
+                    add_unread_wait(&mut row, wait);
+                }
                 risks.apply(&mut row, case, impact);
                 rows.push(row);
             }
@@ -268,22 +300,24 @@ pub(crate) fn assess(
 ) -> Assessment {
     if failures.len() < ALL.len() {
         return with_system(blueprint, |system| {
+            let unread = find_unread_waits(blueprint, system.call_graph());
             collect_scenarios(
                 system,
                 failures
                     .iter()
-                    .map(|failure| assess_scenario(system, failure, depth, today))
+                    .map(|failure| assess_scenario(system, failure, depth, today, &unread))
                     .collect(),
             )
         });
     }
     // A lazy plan could deadlock: the worker that derives it may steal a scenario that waits for it.
     let mut assessment = with_plan(blueprint, &Plan::new(blueprint), |system| {
+        let unread = find_unread_waits(blueprint, system.call_graph());
         collect_scenarios(
             system,
             failures
                 .par_iter()
-                .map(|failure| assess_scenario(system, failure, depth, today))
+                .map(|failure| assess_scenario(system, failure, depth, today, &unread))
                 .collect(),
         )
     });
@@ -292,13 +326,14 @@ pub(crate) fn assess(
     assessment
 }
 
-/// All scenarios without their second failures, which have no targets.
+/// All scenarios without their second failures, which have no targets. The results cover the known dependencies, so
+/// that a comparison of two revisions still sees what a change does to those.
 pub(super) fn first_failures(plan: &Plan<'_>, today: Option<&str>) -> Assessment {
     with_plan(plan.blueprint, plan, |system| {
         collect_scenarios(
             system,
             ALL.iter()
-                .map(|failure| assess_scenario(system, failure, FaultDepth::First, today))
+                .map(|failure| assess_scenario(system, failure, FaultDepth::First, today, &UnreadWaits::new()))
                 .collect(),
         )
     })
@@ -309,7 +344,15 @@ fn assess_scenario(
     failure: &FailureScenario,
     depth: FaultDepth,
     today: Option<&str>,
+    unread: &UnreadWaits,
 ) -> model::Scenario {
+    // Only the loss of a place can take an unknown dependency too. The other faults strike one known item.
+    let takes_place = matches!(
+        failure.targets,
+        Scenario::NodeLoss | Scenario::ZoneLoss | Scenario::RegionLoss
+    );
+    let none = UnreadWaits::new();
+    let unread = if takes_place { unread } else { &none };
     let cases = (failure.cases)(system);
     let risks = today
         .map(|today| ScenarioRisks::new(system.blueprint, failure.id, today))
@@ -319,7 +362,7 @@ fn assess_scenario(
             .iter()
             .filter(|case| case.is_second == is_second && (depth == FaultDepth::Second || !is_second));
         cases
-            .flat_map(|case| rows_with_risks(system, failure.targets, case, &risks))
+            .flat_map(|case| rows_with_risks(system, failure.targets, case, &risks, unread))
             .collect()
     });
     model::Scenario {

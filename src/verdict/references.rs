@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::model::{UnreadCause, UnreadReference};
 use crate::assess::callers::CallGraph;
+use crate::assess::derivation::{Derivation, Term};
 use crate::assess::migrations::pending_migrations;
+use crate::assess::requirement::RecoveryResource;
+use crate::assess::time::Time;
 use crate::blueprint::{Blueprint, ItemRef, Service};
 use crate::document::Path;
 use crate::plan::calls::needs_with_fallbacks;
@@ -94,6 +97,45 @@ pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -
         });
     }
     all
+}
+
+/// The wait of a service for dependencies that are not known.
+pub(super) struct UnreadWait {
+    /// The service whose references were not followed. It is the waiting service, or one that it needs.
+    pub cause: String,
+    pub outage: Derivation,
+}
+
+/// By item. Only the first reason of a service counts.
+pub(super) fn find_unread_waits(blueprint: &Blueprint, graph: &CallGraph) -> BTreeMap<String, UnreadWait> {
+    let all = find_unread_references(blueprint, graph);
+    // The first entry with a field is that of the service to which the field belongs.
+    let mut by_field = BTreeMap::new();
+    let mut waits = BTreeMap::new();
+    for reference in &all {
+        let first: &UnreadReference = by_field.entry(&reference.source).or_insert(reference);
+        waits.entry(reference.item.clone()).or_insert_with(|| UnreadWait {
+            cause: first.item.clone(),
+            outage: describe_wait(first),
+        });
+    }
+    waits
+}
+
+fn describe_wait(reference: &UnreadReference) -> Derivation {
+    let at: Path = reference.source.parse().unwrap_or_default();
+    let name = ItemRef::service_name(&reference.item).unwrap_or(&reference.item);
+    let fix = match reference.cause {
+        UnreadCause::Wiring => "make its variables agree with its `needs`, as `hagen check` describes".to_owned(),
+        UnreadCause::Listed | UnreadCause::Dependency => {
+            format!("add the missing objects to the sources, or complete its `needs` and set `{at}: []`")
+        }
+    };
+    let reason = format!("{name} may have further dependencies: {}", reference.reason);
+    let need = RecoveryResource::Dependency.unknown(&at, reason, fix);
+    let what = format!("the unknown dependencies of {name} recover");
+    let step = Term::new("unknown-dependency", what, Time::default(), "`unread`").requiring([need]);
+    Derivation::from(step).for_item(&reference.item)
 }
 
 /// The declared stores that no service calls. Jobs do not count, since a backup or a migration is not their purpose.

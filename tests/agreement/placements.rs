@@ -44,7 +44,7 @@ fn stateful_set(row: &Value) -> Value {
     let container = json!({
         "name": "etcd",
         "image": "quay.io/coreos/etcd:v3.5.21",
-        "args": ["--initial-cluster=a=http://a:2380,b=http://b:2380,c=http://c:2380"],
+        "args": ["--initial-cluster=$(MEMBERS)"],
         "volumeMounts": [{"name": "data", "mountPath": "/var/lib/etcd"}],
     });
     let affinity = json!({

@@ -1,6 +1,6 @@
 //! `assess` passes no recovery of a datastore whose settings `check` reports as refused.
 
-use super::{CLAIM, Passes, answer, item_results, server};
+use super::{CLAIM, Passes, answer, item_results, server, verdict, workload};
 use crate::support::{Shell, sample};
 
 const OBJECTIVES: &str = "--rto 2h --rpo 30h";
@@ -76,6 +76,7 @@ fn a_setting_that_check_reports_as_refused_ends_the_pass() {
             "data-corruption",
         ),
         (CLUSTER, "work_mem: 8MB", "wal_log_hints: 'off'", "PG132", "node-loss"),
+        (CLUSTER, "work_mem: 8MB", "wal_keep_segments: '8'", "PG106", "node-loss"),
         (FAILOVER, "maxmemory 1gb", "maxmemory 1Gi", "RD130", "node-loss"),
         (FAILOVER, "to-write 1", "to-write 3", "RD133", "node-loss"),
         (&redis, "1gb", "1Gi", "RD130", "node-loss"),
@@ -90,6 +91,21 @@ fn a_setting_that_check_reports_as_refused_ends_the_pass() {
         let faulty = objects.replace(sound, refused);
         assert!(has_error(&faulty, rule), "{refused}");
         assert!(!assess(&faulty, scenario).is_pass(), "{refused}");
+    }
+}
+
+#[test]
+fn a_workload_that_cannot_run_has_no_pass() {
+    for (fields, expected) in [
+        ("imagePullPolicy: Always", "holds"),
+        ("ports: [{containerPort: web}]", "unknown"),
+        ("readinessProbe: {tcpSocket: {port: http}}", "unknown"),
+    ] {
+        let spread = "topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, \
+            whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app: db}}}]";
+        let shell = Shell::empty();
+        shell.write("dump.yaml", &workload(3, &format!("image: web:1, {fields}"), spread));
+        assert_eq!(verdict(&shell, "node-loss", "outage"), expected, "{fields}");
     }
 }
 

@@ -1,6 +1,6 @@
-//! Where a verdict rests on a guess, it is UNKNOWN or the first screen states the guess.
+//! Where a verdict would rest on a guess, it is UNKNOWN, and the first screen gives the cause.
 
-use super::{CLAIM, DATA, server, verdict, workload};
+use super::{CLAIM, DATA, blueprint, imported, server, verdict, workload};
 use crate::support::Shell;
 
 fn with_dump(objects: &str) -> Shell {
@@ -110,15 +110,17 @@ fn a_redis_is_a_cache_only_on_evidence() {
 
     let shell = system("image: redis:7.4", "REDIS_URL");
     assert_eq!(verdict(&shell, "node-loss", "loss"), "unknown");
-    assert!(first_screen(&shell, "").contains("No persistence, and no sign of a cache: db."));
+    assert!(first_screen(&shell, "").contains("No persistence, and perhaps no cache: db."));
     for (answer, expected) in [(true, "db Redis cache"), (false, "no PVC FAIL")] {
         let overlay = format!("{{apiVersion: hagen.dev/v1, kind: Overlay, stores: {{db: {{cache: {answer}}}}}}}");
         shell.write("facts.yaml", &overlay);
         let screen = first_screen(&shell, "--overlay facts.yaml");
-        assert!(screen.contains(expected) && !screen.contains("no sign of"), "{screen}");
+        assert!(screen.contains(expected) && !screen.contains("perhaps no"), "{screen}");
     }
 
-    assert!(first_screen(&system(EVICTING, "REDIS_URL"), "").contains("db Redis cache"));
+    assert_eq!(verdict(&system(EVICTING, "REDIS_URL"), "node-loss", "loss"), "unknown");
+    let named = with_dump(&workload(1, EVICTING, "").replace("name: db", "name: cache"));
+    assert!(first_screen(&named, "").contains("cache Redis cache"));
     for server in ["image: redis:7.4", EVICTING] {
         let broker = system(server, "CELERY_BROKER_URL");
         assert_eq!(verdict(&broker, "node-loss", "loss"), "fails", "{server}");
@@ -147,6 +149,7 @@ fn a_setting_in_a_branch_is_named() {
             is_named,
             "{script}"
         );
+        assert_eq!(verdict(&shell, "node-loss", "loss") == "unknown", is_named);
     }
 }
 
@@ -179,7 +182,62 @@ fn a_dump_of_one_database_of_an_operator_is_named() {
         let job = dump_job(&format!("set -o pipefail; {dump} | aws s3 cp - s3://dumps/all"));
         let shell = with_dump(&format!("{CLUSTER}{job}"));
         assert_eq!(first_screen(&shell, "").contains("dumps only some databases"), is_named);
+        assert_eq!(verdict(&shell, "data-corruption", "loss") == "unknown", is_named);
     }
+}
+
+#[test]
+fn a_reference_that_was_not_followed_leaves_a_lost_node_unknown() {
+    let orders = workload(2, "image: shop/orders:3, envFrom: [{secretRef: {name: settings}}]", "");
+    let shell = with_dump(&(orders + &client("ORDERS_URL", "http://db")));
+    let screen = first_screen(&shell, "");
+    assert!(
+        screen.contains("db may have further dependencies: Secret settings"),
+        "{screen}"
+    );
+    assert!(!screen.contains("PASS ("), "{screen}");
+
+    let answer = "{apiVersion: hagen.dev/v1, kind: Overlay, services: {db: {adopted: {unread: []}}}}";
+    shell.write("facts.yaml", answer);
+    assert!(!first_screen(&shell, "--overlay facts.yaml").contains("UNKNOWN"));
+}
+
+#[test]
+fn a_schedule_in_a_cluster_counts_only_after_a_run() {
+    let velero = server("postgres:17", DATA, CLAIM)
+        + "---\napiVersion: velero.io/v1\nkind: Schedule\nmetadata: {name: daily, namespace: velero, uid: a}\n\
+           spec: {schedule: 0 2 * * *, template: {defaultVolumesToFsBackup: true}}\n";
+    let cloudnative = "apiVersion: postgresql.cnpg.io/v1\nkind: ScheduledBackup\n\
+        metadata: {name: db, namespace: shop}\nspec: {cluster: {name: db}, schedule: 0 0 2 * * *}\n---\n\
+        apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: db, namespace: shop, uid: a}\n\
+        spec: {instances: 3, storage: {size: 1Gi}, backup: {barmanObjectStore: {destinationPath: s3://copies}}}\n";
+    for (objects, status, loss) in [
+        (velero.as_str(), "null", "holds"),
+        (&velero, "{phase: Enabled}", "fails"),
+        (&velero, "{phase: Enabled, lastBackup: 2026-12-01T02:00:00Z}", "unknown"),
+        (cloudnative, "{instances: 3}", "unknown"),
+        (cloudnative, "{lastSuccessfulBackup: 2026-12-01T02:00:00Z}", "holds"),
+    ] {
+        let shell = with_dump(&format!("{objects}status: {status}\n"));
+        assert_eq!(verdict(&shell, "data-corruption", "loss"), loss, "{status}");
+    }
+}
+
+#[test]
+fn a_redis_has_only_the_settings_that_it_is_known_to_load() {
+    const CONFIG: &str = "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: config, namespace: shop}\n\
+        data: {redis.conf: appendonly yes}\n";
+    let mounts = "volumeMounts: [{name: data, mountPath: /data}, {name: config, mountPath: /etc/redis}]";
+    let volumes = format!("volumes: [{{name: data, {CLAIM}}}, {{name: config, configMap: {{name: config}}}}]");
+    for (start, has_log) in [("args: [/etc/redis/redis.conf]", true), ("args: []", false)] {
+        let container = format!("image: redis:7.4, {start}, {mounts}");
+        let shell = imported(&(workload(1, &container, &volumes) + CONFIG));
+        let keeps_no_log = blueprint(&shell)["stores"]["db"]["persistence"]["appendFsync"] == "never";
+        assert_eq!(keeps_no_log, !has_log, "{start}");
+    }
+
+    let shell = with_dump(&server("redis:7.4, command: [/start.sh]", "/data", CLAIM));
+    assert_eq!(verdict(&shell, "node-loss", "loss"), "unknown");
 }
 
 #[test]

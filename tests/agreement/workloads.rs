@@ -58,7 +58,7 @@ fn a_dump_has_one_destination() {
             "pg_dumpall -h db | aws s3 cp - s3://dumps/all",
             "BK020",
             "warning",
-            "holds",
+            "unknown",
         ),
         (
             "set -o pipefail; pg_dumpall -h db | aws s3 cp - s3://dumps/all",
@@ -76,7 +76,6 @@ fn a_dump_has_one_destination() {
         let shell = imported(&(server("postgres:17", DATA, CLAIM) + &job));
         assert_eq!(levels(&shell, rule), [level; 2], "{script}");
         assert_eq!(verdict(&shell, "data-corruption", "loss"), loss, "{script}");
-        assert_eq!(shell.read("b.yaml").contains("(BK020)"), level == "warning", "{script}");
     }
 }
 

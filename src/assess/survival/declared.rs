@@ -13,6 +13,7 @@ use crate::assess::time::{Bound, Time};
 use crate::blueprint::Blueprint;
 use crate::blueprint::offer::BackupLocation;
 use crate::blueprint::raw::declared_stores::{DeclaredBackup, DeclaredStore, RunBy, StoreStandby, UNREAD_BACKUP};
+use crate::blueprint::raw::doubts::Doubt;
 use crate::blueprint::raw::volume_claims::VolumeScope;
 use crate::blueprint::units::Duration;
 use crate::document::Path;
@@ -84,13 +85,50 @@ pub(crate) fn declared_recovery(lost: LostRegions<'_>, name: &str, store: &Decla
 /// The doubt about every recovery of a store whose settings are refused. It may run with earlier settings, or not at
 /// all. `at` is the field that describes the store.
 pub(crate) fn refused_settings(name: &str, at: &Path, store: &DeclaredStore) -> Option<Requirement> {
-    let reason = store.refused.as_ref()?;
+    Some(refusal_requirement(name, at, store.refused.as_ref()?))
+}
+
+/// `at` is the field that contains `refused`.
+pub(crate) fn refusal_requirement(name: &str, at: &Path, reason: &str) -> Requirement {
     let at = at.key("refused");
-    Some(Standby.unknown(
+    Standby.unknown(
         &at,
         format!("{name} cannot run as it is written, because {reason}"),
         format!("correct that setting, and remove `{at}`"),
-    ))
+    )
+}
+
+/// The requirement that an open question is answered. `subject` names the store or the backup that `at` describes.
+pub(crate) fn doubt_requirement(subject: &str, at: &Path, doubt: Doubt) -> Requirement {
+    let at = at.key("doubts");
+    let (resource, reason, check) = match doubt {
+        Doubt::Cache => (Backup, "may not be a cache", "decide whether it may start empty"),
+        Doubt::ScriptBranch => (
+            Standby,
+            "gets its persistence or replication from a branch of a start script",
+            "check that this branch runs",
+        ),
+        Doubt::HiddenFailure => (
+            Backup,
+            "may be empty, because its job also succeeds if the dump fails",
+            "let the job fail with its dump",
+        ),
+        Doubt::OneDatabase => (
+            Backup,
+            "contains only some databases",
+            "check that the server has no others",
+        ),
+        Doubt::NoRun => (
+            Backup,
+            "has no run that is known to have succeeded",
+            "check that a backup exists",
+        ),
+    };
+    resource.unknown(
+        &at,
+        format!("{subject} {reason}"),
+        format!("{check}, and set `{at}: []`"),
+    )
 }
 
 /// A store whose members have lost their data.
@@ -221,6 +259,9 @@ impl CopySearch<'_> {
                 format!("it is unknown whether `{name}` saves the data of {}", self.name)
             };
             need = Backup.unknown(&at.key("maxAge"), reason, format!("set `{at}.maxAge`"));
+        }
+        if let Some(doubt) = backup.doubts.first().filter(|_| !need.is_unmet()) {
+            need = doubt_requirement(&subject, &at, *doubt);
         }
         if need.status != RequirementStatus::Lost {
             need = refused_settings(self.name, &self.at, self.store).unwrap_or(need);

@@ -35,12 +35,16 @@ pub struct Adopted {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::LINE), extend("examples" = ["nginx:1.27"]))]
     pub image: Option<String>,
-    /// The references that could not be read or resolved, so `needs` may be incomplete. `hagen assess` lists the
-    /// workload and its clients as not checked until this list is empty.
+    /// The references that could not be read or resolved, so `needs` may be incomplete. Until this list is empty,
+    /// `hagen assess` cannot confirm that the workload and its clients survive the loss of a node, zone or region.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["Secret web-env was not read, and may contain an address"]]))]
     #[serde(deserialize_with = "super::prose::joined")]
     pub(crate) unread: Vec<String>,
+    /// The reason why the workload cannot run as it is written. While it is set, no recovery from a lost pod passes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = super::text::LINE), extend("examples" = ["Deployment web has the error K8126"]))]
+    pub(crate) refused: Option<String>,
     /// The order of the environment variables. Kubernetes restarts the pods if it changes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["PORT", "LOG_LEVEL"]]))]

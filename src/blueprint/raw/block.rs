@@ -67,8 +67,8 @@ pub(crate) struct ServiceBlock {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     #[schemars(extend("examples" = [["probes"]]))]
     pub keep: BTreeSet<KeptPart>,
-    /// The references that `hagen import` could not follow, so `needs` may be incomplete. `hagen assess` lists the
-    /// workload and its clients as not checked until this list is empty.
+    /// The references that `hagen import` could not follow, so `needs` may be incomplete. Until this list is empty,
+    /// `hagen assess` cannot confirm that the workload and its clients survive the loss of a node, zone or region.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "super::prose::joined")]
     #[schemars(extend("examples" = [["Secret web-env was not read, and may contain an address"]]))]
     pub unread: Vec<String>,

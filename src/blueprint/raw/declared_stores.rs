@@ -410,7 +410,7 @@ pub(crate) struct DeclaredBackup {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["30m"]))]
     pub restore_time: Option<Duration>,
-    /// The open questions that `hagen assess` states on its first screen, unless another backup has none.
+    /// The open questions about it. They make every restore from this backup unknown.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["hidden-failure"]]))]
     pub doubts: Vec<Doubt>,

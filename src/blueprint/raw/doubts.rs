@@ -1,4 +1,4 @@
-//! The guesses of an import that can turn a verdict. The first screen of `assess` states each of them.
+//! The open questions of an import. A verdict that rests on one of them is unknown.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -15,4 +15,6 @@ pub(crate) enum Doubt {
     HiddenFailure,
     /// The backup is the dump of one database, and the server may have others.
     OneDatabase,
+    /// The datastore came from a cluster, but nothing there showed that a backup has ever succeeded.
+    NoRun,
 }

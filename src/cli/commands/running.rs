@@ -89,6 +89,7 @@ pub(super) fn import_sources(selection: &SourceSelection<'_>, output: &mut Conso
         now: selection.live.map(|_| crate::env::clock::seconds()),
         answered: &answered_services(selection.overlays),
         stated: selection.stated,
+        find_refusals: Some(crate::rules::refusals::find_refused_objects),
     };
     let notes = sources.build.clone();
     import::import_blueprint(sources, &options).map_err(|error| {

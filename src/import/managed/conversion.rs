@@ -33,6 +33,8 @@ pub(super) struct Conversion<'a> {
 impl<'a> Conversion<'a> {
     pub(super) fn new(workload: &'a ImportedWorkload) -> Self {
         let mut rest = workload.rest.clone();
+        // hagen writes the objects of a managed service itself, and checks them.
+        rest.shift_remove("refused");
         let notes = workload.notes.iter().filter(|note| *note != KEPT_SCHEDULE);
         Self {
             workload,

@@ -244,6 +244,8 @@ impl<'a> SettingsReader<'a> {
         let paths = LazyCell::new(|| Vec::from_iter(containers.iter().flat_map(ContainerVariables::paths)));
         // The Secrets of a database hold its own users.
         unread.retain(|it| !(is_database && it.object.is_secret) && may_hold_address(it, &paths));
+        // The pods of hagen's own datastores get no address from an object that it does not render.
+        unread.retain(|_| workload.rendered().is_none());
         for SettingsReference { object, key, .. } in unread {
             let label = format!("{} {}", object.kind(), object.name);
             let part = key.map(|key| format!("the key {key} of ")).unwrap_or_default();

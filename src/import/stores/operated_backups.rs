@@ -9,6 +9,7 @@ use super::conversion::{StoreConversion, whole_days};
 use super::object_store::locate_endpoint;
 use crate::blueprint::raw::Name;
 use crate::blueprint::raw::declared_stores::{DeclaredBackup, UNREAD_BACKUP};
+use crate::blueprint::raw::doubts::Doubt;
 use crate::blueprint::units::Duration;
 use crate::import::draft::Draft;
 use crate::import::naming::{is_name, unique_name};
@@ -16,6 +17,7 @@ use crate::import::objects::{NamespaceObjects, array_or_empty};
 use crate::import::origins::Origin;
 use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::quantities::postgres_time;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::stores::model::{
     BackupForm, BackupRetention, BackupSite, DataStore, Stated, StoreBackup, StoreDuty, StoreRunner,
 };
@@ -81,6 +83,15 @@ pub(super) fn add_backups(
             .or_else(|| sharing_fault(own, site, faults))
             .or(fault);
         let name = add_archive(own, objects, draft, site, status, fault);
+        if !has_completed
+            && shows_no_backup(objects, store, status)
+            && let Some(backup) = own.spec.backups.get_mut(name.as_str())
+        {
+            backup.doubts.push(Doubt::NoRun);
+            let advice = "take a base backup, or add the completed Backup or the ObjectStore to the sources";
+            let origin = own.origin("status").advice(advice);
+            own.origins.push((format!("backups.{name}.doubts"), origin));
+        }
         if let Some((_, origin)) = unscheduled
             && let Some(backup) = own.spec.backups.get_mut(name.as_str())
         {
@@ -115,6 +126,15 @@ pub(super) fn add_backups(
             origin.advice("run the backup more often, or turn on continuous archiving"),
         ));
     }
+}
+
+/// Whether a Cluster of CloudNativePG comes from a running cluster, and its status names no base backup.
+fn shows_no_backup(objects: &NamespaceObjects<'_>, store: &DataStore<'_>, status: &Value) -> bool {
+    let is_stored = store.object.is_some_and(|it| it.node.at("metadata.uid").is_set());
+    let has_backup = has_condition(status, "LastBackupSucceeded", "True")
+        || status["firstRecoverabilityPoint"].is_string()
+        || last_base_backup(objects, store.name, status).is_some();
+    store.runner == StoreRunner::CloudNativePg && is_stored && status.is_object() && !has_backup
 }
 
 /// Whether base backups may have a schedule that the sources lack, as in a dump of the Cluster alone.

@@ -16,7 +16,9 @@ use crate::assess::scenarios::rescheduling::replication_requirement;
 use crate::assess::scenarios::system::{StorePart, SystemPart};
 use crate::assess::scenarios::worst_case::{is_tolerable, tolerable_return};
 use crate::assess::scenarios::{commits, managed, restores, service};
-use crate::assess::survival::declared::{CopySearch, DECLARED, refused_settings};
+use crate::assess::survival::declared::{
+    CopySearch, DECLARED, doubt_requirement, refusal_requirement, refused_settings,
+};
 use crate::assess::survival::volumes::{VolumeFault, volume_requirement};
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::Service;
@@ -24,6 +26,7 @@ use crate::blueprint::offer::Replacement;
 use crate::blueprint::raw::declared_stores::{
     FailoverMode, HelperRole, MemberVolume, ReplicationMode, RunBy, SpreadRule,
 };
+use crate::blueprint::raw::doubts::Doubt;
 use crate::plan::pod_volumes::pod_volumes;
 
 const SPREAD_FIX: &str = "run three instances, one in each zone";
@@ -47,7 +50,11 @@ pub(crate) fn loss_effect(store: &StorePart<'_>, hit: Hit<'_>) -> Effect {
 
 /// The effect on any service, which may run a store.
 pub(crate) fn pod_loss_effect(pods: &SystemPart<'_, Service>, hit: Hit<'_>) -> Effect {
-    let plain = service::loss_effect(pods, hit);
+    let mut plain = service::loss_effect(pods, hit);
+    if let Some(reason) = pods.spec.adopted.as_ref().and_then(|it| it.refused.as_ref()) {
+        let need = refusal_requirement(&pods.name, &pods.at.key("adopted"), reason);
+        plain.outage = plain.outage.requiring([need]);
+    }
     let Some(store) = pods.system.store_written_by(pods) else {
         return peer_effect(pods, hit, &plain).unwrap_or(plain);
     };
@@ -171,6 +178,10 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
     if store.is_redis() && !store.replicates() && !effect.outage.time.is_none() {
         effect.loss = effect.loss.map(|loss| with_unsaved_writes(store, loss));
     }
+    if store.doubts.contains(&Doubt::ScriptBranch) && !effect.outage.time.is_none() {
+        let need = doubt_requirement(name, &store.at, Doubt::ScriptBranch);
+        effect.loss = effect.loss.map(|loss| loss.requiring([need]));
+    }
     if store.fsync_off && !matches!(hit, Hit::Primaries(_)) {
         return commits::without_fsync(effect, &store.field_path("fsyncOff"));
     }
@@ -183,10 +194,17 @@ fn with_unsaved_writes(store: &StorePart<'_>, loss: Derivation) -> Derivation {
         return loss.in_parallel(unsaved_writes(store, persistence));
     }
     let at = store.field_path("persistence");
-    loss.requiring(store.unread.iter().map(|text| {
-        let reason = format!("it is unknown how {} saves its writes: {text}", store.name());
-        Volume.unknown(&at, reason, format!("add that object to the sources, or set `{at}`"))
-    }))
+    let reason = format!("it is unknown how {} saves its writes", store.name());
+    let need = match store.unread.first() {
+        Some(text) => {
+            let fix = format!("add that object to the sources, or set `{at}`");
+            Volume.unknown(&at, format!("{reason}: {text}"), fix)
+        }
+        // A provider's loss follows from its backups, and a datastore without a volume has nothing to save to.
+        None if store.vendor().is_some() || store.volume == Some(MemberVolume::Pod) => return loss,
+        None => Volume.unknown(&at, reason, format!("look its settings up, and set `{at}`")),
+    };
+    loss.requiring([need])
 }
 
 /// An unknown spread leaves the verdict open only if it matters: the worst placement may meet the objectives too.

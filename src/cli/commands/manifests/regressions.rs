@@ -104,6 +104,8 @@ fn import_side(namespace: &str, objects: &[&Value]) -> Result<Option<Imported>, 
         now: None,
         answered: &BTreeSet::new(),
         stated: StatedFacts::default(),
+        // `check --since` reports such objects.
+        find_refusals: None,
     };
     match import::import_blueprint(sources, &options) {
         Ok(imported) => Ok(Some(imported)),

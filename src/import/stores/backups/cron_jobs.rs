@@ -333,23 +333,22 @@ impl BackupCronJob<'_> {
             {
                 return Err("it does not name the database that its server creates");
             }
-            let job = &self.workload.name;
-            let name = &target.name;
-            backup
-                .assumptions
-                .push(format!("{name}: it has no database besides those that {job} dumps"));
             // The variables of a plain server name the database that it creates, and the job dumps that one.
             if target.spec.services.is_empty() {
                 backup.spec.doubts.push(Doubt::OneDatabase);
+            } else {
+                let job = &self.workload.name;
+                let name = &target.name;
+                backup
+                    .assumptions
+                    .push(format!("{name}: it has no database besides those that {job} dumps"));
             }
         }
         if dump.hides_failure {
-            backup.spec.doubts.push(Doubt::HiddenFailure);
-            let job = &self.workload.name;
-            backup.assumptions.push(format!(
-                "{}: its dumps succeed, although {job} hides a failure (BK020)",
-                target.name
-            ));
+            // The advice is about the first doubt.
+            backup.spec.doubts.insert(0, Doubt::HiddenFailure);
+            let advice = "let the script fail if its dump fails, as `hagen check` describes under BK020";
+            backup.advise("doubts", &field, advice);
         }
         match self.job.destination(at) {
             DumpDestination::Remote => self.locate_upload(&mut backup),

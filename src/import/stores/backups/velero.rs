@@ -263,8 +263,16 @@ impl ScheduleReader<'_> {
         const ADVICE: &str = "find out with `velero backup describe --details` why its latest runs miss volumes";
         let runs = &self.schedule.runs;
         let Some(newest) = runs.first() else {
+            let schedule = self.schedule.object.node;
+            // Only an object from a cluster has a status to go by.
+            let has_status = schedule.at("metadata.uid").is_set() && schedule.at("status").is_set();
             if self.objects.cluster.unlisted.contains(&("velero.io", "Backup")) {
                 backup.doubt("status", "ask for the `list` permission on backups.velero.io");
+            } else if has_status && schedule.at("status.lastBackup").is_set() {
+                backup.doubt("status", "add a finished Backup of this Schedule to the sources");
+            } else if has_status {
+                let advice = "run it once with `velero backup create --from-schedule`";
+                backup.reject("it has not run yet", "status", advice);
             }
             return;
         };

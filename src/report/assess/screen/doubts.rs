@@ -1,4 +1,4 @@
-//! The notes on the guesses that can turn a verdict of the first screen.
+//! The notes on the open questions that make a verdict of the first screen unknown.
 
 use std::collections::BTreeMap;
 
@@ -18,20 +18,15 @@ fn describe_doubt(doubt: Doubt, stores: &[&str]) -> String {
     let names = words::name_few(stores, stores.len());
     match doubt {
         Doubt::Cache => format!(
-            "No persistence, and no sign of a cache: {names}. Set `cache: true` or `cache: false` under `stores` in an \
+            "No persistence, and perhaps no cache: {names}. Set `cache: true` or `cache: false` under `stores` in an \
              overlay."
         ),
-        Doubt::ScriptBranch => format!(
-            "A start script sets the persistence or replication of {names} inside a condition. hagen assumes that \
-             this branch runs."
-        ),
-        Doubt::HiddenFailure => format!(
-            "The backup job of {names} also succeeds if its dump fails (BK020). hagen assumes that the dumps are \
-             complete."
-        ),
-        Doubt::OneDatabase => {
-            format!("The backup of {names} dumps only some databases. hagen assumes that the server has no others.")
+        Doubt::ScriptBranch => {
+            format!("A start script sets the persistence or replication of {names} inside a condition.")
         }
+        Doubt::HiddenFailure => format!("The backup job of {names} also succeeds if its dump fails (BK020)."),
+        Doubt::OneDatabase => format!("The backup of {names} dumps only some databases."),
+        Doubt::NoRun => format!("The cluster shows no backup of {names} that has succeeded."),
     }
 }
 
