@@ -18,6 +18,7 @@ use super::substitution::UnknownVariables;
 use super::translate::{TranslatedDeployer, list_sync_paths, translate};
 use crate::diagnostics::gap::GapReason;
 use crate::document::Span;
+use crate::knowledge::shell::shell_word;
 use crate::kubernetes::tree::ObjectTree;
 
 const MAX_LEVELS: usize = 10;
@@ -336,8 +337,9 @@ impl DeployerQueue<'_> {
             ClusterChoice::Own => {
                 for (name, at) in self.other_clusters {
                     let cause = format!("the entry also deploys to the cluster {name}");
+                    let word = shell_word(&name);
                     let next_step =
-                        format!("select it with `--cluster {name}`, or this cluster alone with `--cluster in-cluster`");
+                        format!("select it with `--cluster {word}`, or this cluster alone with `--cluster in-cluster`");
                     expanded
                         .gaps
                         .push(BuildGap::new(GapReason::Cluster, at, cause, next_step));

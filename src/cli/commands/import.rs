@@ -12,6 +12,7 @@ use crate::diff::Masks;
 use crate::import::StatedFacts;
 use crate::import::migration::MigrationProposal;
 use crate::knowledge::placeholders::has_placeholder;
+use crate::knowledge::shell::{shell_path, shell_paths};
 use crate::report;
 use crate::state::QueryOptions;
 
@@ -120,7 +121,7 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
     let against = if args.live || imported.is_built {
         "--live".to_owned()
     } else {
-        format!("--against {}", imported.paths.join(" "))
+        format!("--against {}", shell_paths(&imported.paths))
     };
     let workloads = match (covered, all) {
         (1, 1) => "1 workload".to_owned(),
@@ -128,7 +129,8 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
         _ => format!("{covered} of {all} workloads"),
     };
     output.note(&report::one_line(&format!(
-        "Imported {workloads}{stores}. Read the comments in {name}. Next: hagen diff {name} {against}"
+        "Imported {workloads}{stores}. Read the comments in {name}. Next: hagen diff {} {against}",
+        shell_path(&name)
     )));
     import_forecast::print_forecast(&name, loaded, selection.stated, output)?;
     print_migration_steps(&name, overlay.as_deref(), &imported.migration, output);
@@ -184,6 +186,7 @@ fn print_migration_steps(blueprint: &str, overlay: Option<&Path>, migration: &Mi
         "To migrate PostgreSQL, {saving}replace {placeholders} in {file} and follow its comments."
     )));
     output.note(&report::one_line(&format!(
-        "Then: hagen recover plan {blueprint} {file} --migrate postgres.{cluster} -o migration"
+        "Then: hagen recover plan {} --migrate postgres.{cluster} -o migration",
+        shell_paths([blueprint, &file])
     )));
 }

@@ -8,6 +8,7 @@ use crate::cli::args::Init;
 use crate::cli::output::Console;
 use crate::cli::starters::{BLUEPRINT_FILE, SHIPPED};
 use crate::cli::{ExitStatus, Failure};
+use crate::knowledge::shell::shell_path;
 
 /// The schema that an editor finds beside the blueprint.
 const SCHEMA: &str = "hagen.schema.json";
@@ -41,7 +42,11 @@ pub(crate) fn run(args: &Init, output: &mut Console) -> Result<ExitStatus, Failu
             return Err(Failure::from_io("write", &schema, &error));
         }
     };
-    output.note(&format!("{}{written} written. Next: hagen check {0}", path.display()));
+    let name = path.display().to_string();
+    output.note(&format!(
+        "{name}{written} written. Next: hagen check {}",
+        shell_path(&name)
+    ));
     Ok(ExitStatus::Ok)
 }
 

@@ -15,6 +15,7 @@ use crate::cli::{ExitStatus, Failure};
 use crate::diff::Masks;
 use crate::document::NodeKind;
 use crate::env::{Os, clock};
+use crate::knowledge::shell::shell_path;
 use crate::loading;
 use crate::render::omission::OmittedParts;
 use crate::render::omission::OptionalPart;
@@ -282,7 +283,8 @@ fn report_written(root: &Path, outcome: &write::Outcome, before: &Before, output
         ));
     } else if !before.conflicted.is_empty() {
         output.note(&format!(
-            "the merge conflicts in {root} are resolved; next: `git add {root}`"
+            "the merge conflicts in {root} are resolved; next: `git add {}`",
+            shell_path(&root.to_string())
         ));
     }
 }

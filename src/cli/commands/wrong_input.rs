@@ -7,11 +7,12 @@ use crate::blueprint::schema::SCHEMA;
 use crate::cli::args::Check;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Document, Node, NodeKind, Source, Span, yaml};
+use crate::knowledge::shell::{shell_path, shell_paths};
 
 /// Points to `--files` if no input is a blueprint.
 pub(super) fn reject_non_blueprint(args: &Check, inputs: &[Decoded]) -> Option<Loaded> {
     let path = match args.blueprint.as_slice() {
-        [path] if path.as_os_str() != "-" => path.display().to_string(),
+        [path] if path.as_os_str() != "-" => shell_path(&path.to_string_lossy()),
         _ => "PATH".to_owned(),
     };
     reject_foreign(
@@ -56,13 +57,7 @@ pub(super) fn reject_sources(named: &[PathBuf], inputs: &[Decoded]) -> Option<Lo
     if has("hagen.dev/v1") || !(has("apiVersion") || has("terraform_version")) {
         return None;
     }
-    let names = crate::report::one_line(
-        &named
-            .iter()
-            .map(|it| it.to_string_lossy())
-            .collect::<Vec<_>>()
-            .join(" "),
-    );
+    let names = crate::report::one_line(&shell_paths(named.iter().map(|it| it.to_string_lossy())));
     reject_foreign(
         inputs,
         format!("to read manifests, a dump or Terraform's state, use `--from {names}`"),

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use super::unread::UnreadPart;
 use super::{RunningSources, SourceObject, read_bytes};
 use crate::document::{Source, text};
+use crate::knowledge::shell::shell_path;
 use crate::state::{SourceError, dump, kustomize, recognise, split_prefix};
 
 /// The reason why a file or a directory is not read as it is written.
@@ -91,7 +92,8 @@ impl RunningSources {
     ) -> Result<(), SourceError> {
         let name = directory.display().to_string();
         if directory.join("Chart.yaml").is_file() {
-            let hint = format!("name it with `--build`, or pipe `helm template RELEASE {name}` into the source `-`");
+            let chart = shell_path(&name);
+            let hint = format!("name it with `--build`, or pipe `helm template RELEASE {chart}` into the source `-`");
             return Err(SourceError::new(&name, "it is a Helm chart", hint));
         }
 

@@ -376,3 +376,15 @@ fn import_names_the_subdirectories_beside_a_workload() {
     shell.run("import all").exits(0).prints("cart");
     shell.run("assess --from all/app").prints("cart");
 }
+
+#[test]
+fn a_path_in_an_advised_command_is_one_word() {
+    let shell = Shell::new();
+    shell.write(
+        "charts/shop; id/Chart.yaml",
+        "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
+    );
+    shell
+        .run("assess --from charts")
+        .prints("`helm template RELEASE 'charts/shop; id'`");
+}

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use super::choice::{ChosenEntries, has_rivals};
 use crate::diagnostics::gap::GapReason;
 use crate::env::paths::normalize;
+use crate::knowledge::shell::shell_path;
 use crate::manifest_build::listing::is_kustomization;
 use crate::manifest_build::repository::{directory_of, display_name};
 use crate::manifest_build::survey::SurveyedEntry;
@@ -38,7 +39,7 @@ pub(super) fn advise_build(entries: &ChosenEntries) -> String {
     let mut whole = Vec::new();
     let mut partial = Vec::new();
     for path in &paths {
-        let name = format!("`{}`", display_name(path));
+        let name = format!("`{}`", shell_path(&display_name(path)));
         match try_entry(&mut repository, path) {
             TrialResult::Builds => whole.push(name),
             TrialResult::BuildsInPart => partial.push(name),
