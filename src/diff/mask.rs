@@ -1,15 +1,16 @@
 //! Masks credentials in diffs. Each gets a number by first appearance: equal ones are recognizable, value and length
 //! are hidden, and the output is deterministic.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
+use aho_corasick::AhoCorasick;
 use serde_json::Value;
 
 use super::Difference;
 use super::SubjectKind;
 use super::mask_scope::{MaskScope, ValuePosition};
 use crate::blueprint::{credential, secrets};
-use crate::knowledge::secrets::search_for_values;
+use crate::knowledge::secrets::{is_distinctive, search_for_values};
 
 /// Stands for a value that was withheld before masking. A number would make all such values look equal.
 pub(super) const NOT_SHOWN: &str = "(not shown)";
@@ -17,9 +18,7 @@ pub(super) const NOT_SHOWN: &str = "(not shown)";
 /// The numbers of the credentials that were seen.
 #[derive(Debug, Default)]
 pub struct Masks {
-    numbers: HashMap<String, usize>,
-    /// The values that were hidden in the current difference.
-    recent: Vec<String>,
+    numbers: BTreeMap<String, usize>,
     /// Whether variables that are only deployed show unless they look like credentials.
     shows_variables: bool,
 }
@@ -48,8 +47,29 @@ impl Masks {
         }
     }
 
-    /// Hides the credentials in a difference, and the values of variables that are only deployed.
-    pub fn hide(&mut self, difference: &mut Difference) {
+    /// Hides the credentials in differences, and the values of variables that are only deployed. A value that is hidden
+    /// in one difference is hidden in all of them.
+    pub fn hide(&mut self, differences: &mut [Difference]) {
+        for difference in differences.iter_mut() {
+            self.hide_by_position(difference);
+        }
+        let hidden = self.hidden_values().filter(|value| is_distinctive(value));
+        let hidden = Vec::from_iter(hidden.map(str::to_owned));
+        if hidden.is_empty() {
+            return;
+        }
+        let search = search_for_values(&hidden);
+        for difference in differences {
+            self.hide_repetitions(difference, search.as_ref());
+        }
+    }
+
+    /// The values that have got a placeholder.
+    pub(super) fn hidden_values(&self) -> impl Iterator<Item = &str> {
+        self.numbers.keys().map(String::as_str)
+    }
+
+    fn hide_by_position(&mut self, difference: &mut Difference) {
         for text in difference
             .hunks
             .iter_mut()
@@ -57,7 +77,6 @@ impl Masks {
         {
             *text = self.text(text);
         }
-        self.recent.clear();
         for change in &mut difference.changes {
             let position = ValuePosition::of_change(&difference.kind, &change.at);
             let is_added = change.before.is_none() && change.at.is_empty();
@@ -86,35 +105,67 @@ impl Masks {
                 change.at = self.text(&change.at);
             }
         }
-        self.mask_quotations(difference);
     }
 
-    /// Hides the masked values where reasons, instructions and changed lines repeat them without their names.
-    pub(super) fn mask_quotations(&mut self, difference: &mut Difference) {
-        let mut values = std::mem::take(&mut self.recent);
-        values.retain(|value| is_distinctive(value));
-        if values.is_empty() {
-            return;
+    /// Hides the values that `search` finds where fields, reasons and changed lines repeat them without their names.
+    fn hide_repetitions(&mut self, difference: &mut Difference, search: Option<&AhoCorasick>) {
+        for hunk in &mut difference.hunks {
+            hunk.before = self.replace_found(&hunk.before, search);
+            hunk.after = self.replace_found(&hunk.after, search);
         }
-        let Some(search) = search_for_values(&values) else {
-            return;
-        };
-        let placeholders: Vec<String> = values.iter().map(|value| self.placeholder_for(value)).collect();
-        self.recent.clear();
-        let lines = difference
-            .hunks
-            .iter_mut()
-            .flat_map(|hunk| [&mut hunk.before, &mut hunk.after]);
-        for rating in difference.changes.iter_mut().map(|change| &mut change.graded) {
-            rating.why = search.replace_all(&rating.why, &placeholders).into();
+        for change in &mut difference.changes {
+            let field = ValuePosition::of_change(&difference.kind, &change.at).name;
+            for value in change.before.iter_mut().chain(&mut change.after) {
+                self.replace_in_value(value, field, search);
+            }
+            let rating = &mut change.graded;
+            rating.why = self.replace_found(&rating.why, search).into();
             // The instructions of an unrated change are fixed, and quote nothing.
             if let Some(how) = rating.how.as_ref().filter(|_| rating.is_rated()) {
-                rating.how = Some(search.replace_all(how, &placeholders).into());
+                rating.how = Some(self.replace_found(how, search).into());
             }
         }
-        for text in lines {
-            *text = search.replace_all(text, &placeholders);
+    }
+
+    fn replace_in_value(&mut self, value: &mut Value, field: &str, search: Option<&AhoCorasick>) {
+        match value {
+            // A variable often repeats the version of its image, which is no secret.
+            Value::String(text) if is_image(field, text) => {}
+            Value::String(text) => *text = self.replace_found(text, search),
+            Value::Number(number) if self.numbers.contains_key(&number.to_string()) => {
+                let digits = number.to_string();
+                if is_distinctive(&digits) {
+                    *value = self.placeholder_for(&digits).into();
+                }
+            }
+            Value::Array(items) => items
+                .iter_mut()
+                .for_each(|item| self.replace_in_value(item, field, search)),
+            Value::Object(map) => map
+                .iter_mut()
+                .for_each(|(key, inner)| self.replace_in_value(inner, key, search)),
+            Value::Null | Value::Bool(_) | Value::Number(_) => {}
         }
+    }
+
+    /// Without a `search`, there were too many values to look for, and the whole text is hidden.
+    pub(super) fn replace_found(&mut self, text: &str, search: Option<&AhoCorasick>) -> String {
+        let Some(search) = search else {
+            return self.placeholder_for(text);
+        };
+        let mut replaced = String::new();
+        search.replace_all_with(text, &mut replaced, |found, secret, replaced| {
+            // A Secret with the user `postgres` must not garble every `postgresql`, which would also reveal it.
+            let is_inside_word = text[..found.start()].ends_with(char::is_alphabetic)
+                || text[found.end()..].starts_with(char::is_alphabetic);
+            if is_inside_word && !is_distinctive(secret) {
+                replaced.push_str(secret);
+            } else {
+                replaced.push_str(&self.placeholder_for(secret));
+            }
+            true
+        });
+        replaced
     }
 
     /// A unified diff of a file that people may have edited, without the credentials in it.
@@ -310,14 +361,8 @@ impl Masks {
 
     pub(super) fn placeholder_for(&mut self, secret: &str) -> String {
         let next = self.numbers.len() + 1;
-        self.recent.push(secret.to_owned());
         format!("(secret {})", self.numbers.entry(secret.to_owned()).or_insert(next))
     }
-}
-
-/// Whether a value is unlikely to stand in another text by chance, as a short value or a plain word may.
-pub(super) fn is_distinctive(value: &str) -> bool {
-    value.len() >= 16 || value.len() >= 6 && !value.chars().all(char::is_lowercase)
 }
 
 /// Whether a field names an image. The detector would read `valkey:TAG` as a key and its value.
@@ -353,7 +398,7 @@ mod tests {
             graded: rating,
         };
         let mut difference = Difference::for_test(subject, ChangeKind::Changed, change);
-        Masks::default().hide(&mut difference);
+        Masks::default().hide(std::slice::from_mut(&mut difference));
         difference.changes[0]
             .before
             .as_ref()

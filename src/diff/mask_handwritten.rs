@@ -8,10 +8,13 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value};
 
-use super::mask::{MaskedSide, NOT_SHOWN, is_distinctive, is_image};
+use super::handwritten::sides::ManifestSides;
+use super::mask::{MaskedSide, NOT_SHOWN, is_image};
 use super::mask_secrecy::HandwrittenPosition;
 use super::{Change, Difference, Masks, SubjectKind};
-use crate::knowledge::secrets::search_for_values;
+use crate::knowledge::credential;
+use crate::knowledge::secrets::{is_distinctive, search_for_values};
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::decode_base64;
 
 /// A shorter secret occurs in other texts by chance, so it is hidden only where it is the whole value.
@@ -19,67 +22,107 @@ const MIN_SEARCHED_BYTES: usize = 4;
 /// How often a text may hold a document that holds a text. YAML's aliases can multiply the size at each level.
 const MAX_DOCUMENT_DEPTH: usize = 3;
 
-impl Masks {
-    /// Hides the values of Secrets, credentials, and each of `secrets` wherever it stands.
-    pub(crate) fn hide_handwritten(differences: &mut [Difference], secrets: &[String], shows_variables: bool) {
-        let changed = changed_secret_values(differences);
-        let mut masks = HandwrittenMasks::new(secrets.iter().chain(&changed), shows_variables);
-        for difference in differences {
-            masks.hide_difference(difference);
-        }
-    }
-
-    /// Returns a function that hides credentials, and each of `secrets`, in a message.
-    pub(crate) fn for_messages(secrets: &[String]) -> impl FnMut(&str) -> String {
-        let mut masks = HandwrittenMasks::new(secrets.iter(), false);
-        move |message| masks.mask_text(message)
-    }
-}
-
-/// The values of the Secrets that differ, because another object may repeat them under an innocent name.
-fn changed_secret_values(differences: &[Difference]) -> Vec<String> {
-    let secrets = differences.iter().filter(|it| it.kind.object_kind() == "Secret");
-    let mut values = Vec::new();
-    for change in secrets.flat_map(|secret| &secret.changes) {
-        for side in change.before.iter().chain(&change.after) {
-            match change.at.split(['.', '[']).next() {
-                Some("") => values.extend([&side["data"], &side["stringData"]]),
-                Some("data" | "stringData") => values.push(side),
-                _ => {}
-            }
-        }
-    }
-
-    let entries = values.iter().filter_map(|it| it.as_object()).flat_map(Map::values);
-    let texts = entries.chain(values.iter().copied()).filter_map(Value::as_str);
-    texts
-        .flat_map(|text| decode_base64(text).into_iter().chain([text.to_owned()]))
-        .filter(|text| is_distinctive(text) && !text.trim().contains('\n'))
-        // A Secret often contains the name of its database, which the report must still show.
-        .filter(|text| !differences.iter().any(|it| it.subject.contains(text)))
-        .collect()
-}
-
-struct HandwrittenMasks<'a> {
+/// The masks of one report. What they hide in one place, they hide in every other place.
+pub(crate) struct HandwrittenMasks {
     masks: Masks,
     /// The values that are secret wherever they stand.
-    known: BTreeSet<&'a str>,
+    known: BTreeSet<String>,
     /// Finds them in a text. `None` if there are too many; every text is then hidden.
     search: Option<AhoCorasick>,
+    /// Finds those of them that builds have put into Secrets. An image hides only these, because a variable often
+    /// repeats its version.
+    search_in_images: Option<AhoCorasick>,
+    /// Finds the known values, and also the plain words that are secret. It applies only to values, because in hagen's
+    /// own sentences a hidden word could be guessed.
+    search_in_values: Option<AhoCorasick>,
+    /// The values that were hidden for what they are, and not only because one side lacks their variable.
+    credentials: BTreeSet<String>,
     /// The number of texts around the current value.
     depth: usize,
 }
 
-impl<'a> HandwrittenMasks<'a> {
-    fn new(secrets: impl Iterator<Item = &'a String>, shows_variables: bool) -> Self {
-        let lines = secrets.flat_map(|secret| secret.lines());
-        let known: BTreeSet<&str> = lines.map(str::trim).filter(|line| !line.is_empty()).collect();
-        let search = search_for_values(known.iter().filter(|secret| secret.len() >= MIN_SEARCHED_BYTES));
+/// Each line of a secret is secret by itself.
+fn split_secrets<'a>(secrets: impl Iterator<Item = &'a str>) -> BTreeSet<String> {
+    let lines = secrets.flat_map(str::lines).map(str::trim);
+    lines.filter(|line| !line.is_empty()).map(str::to_owned).collect()
+}
 
+fn prepare_search<'a>(values: impl Iterator<Item = &'a String>) -> Option<AhoCorasick> {
+    search_for_values(values.filter(|value| value.len() >= MIN_SEARCHED_BYTES))
+}
+
+/// Adds the values whose keys name a credential, at any depth.
+fn add_named_credentials(value: &Value, found: &mut Vec<String>) {
+    for (key, inner) in value.entries() {
+        match inner.as_str() {
+            Some(text) => found.extend(credential::may_hold_credential(key, text).then(|| text.to_owned())),
+            None => add_named_credentials(inner, found),
+        }
+    }
+}
+
+/// The credentials that an edit of a template or a patch may print, although they stay the same and have no row.
+fn list_unchanged_credentials(sides: &ManifestSides) -> Vec<String> {
+    let mut found = Vec::new();
+    for object in sides.environments.iter().flat_map(|it| it.old.iter().chain(&it.new)) {
+        let value = &*object.value;
+        add_named_credentials(value.at("spec.postBuild.substitute"), &mut found);
+        for chart in &object.charts {
+            add_named_credentials(&chart.values, &mut found);
+        }
+        if value["kind"] == "Secret" {
+            add_named_credentials(&value["stringData"], &mut found);
+            for (key, encoded) in value["data"].entries() {
+                let decoded = decode_base64(encoded.text(""));
+                found.extend(decoded.filter(|text| credential::may_hold_credential(key, text)));
+            }
+        }
+    }
+    found
+}
+
+impl HandwrittenMasks {
+    /// Hides the values of Secrets and credentials in the differences, and returns the masks for the other texts.
+    pub(crate) fn hide_all(differences: &mut [Difference], sides: &ManifestSides, shows_variables: bool) -> Self {
+        let built = split_secrets(sides.secrets.iter().map(String::as_str));
+
+        // A first pass over a copy learns what any row hides, because an earlier row may repeat such a value.
+        let mut trial = Self::new(&built, BTreeSet::new(), &BTreeSet::new(), shows_variables);
+        for difference in differences.iter() {
+            trial.hide_difference(&mut difference.clone());
+        }
+        let mut hidden = list_unchanged_credentials(sides);
+        hidden.extend(trial.masks.hidden_values().map(str::to_owned));
+        hidden.extend(trial.credentials.iter().filter_map(|text| decode_base64(text)));
+
+        // A Secret often contains the name of its database, which the report must still show.
+        let is_name = |text: &str| differences.iter().any(|it| it.subject.contains(text));
+        let mut repeated = BTreeSet::from_iter(hidden.iter().map(|text| text.trim().to_owned()));
+        repeated.retain(|text| is_distinctive(text) && !is_name(text));
+        let mut words = trial.credentials;
+        words.retain(|text| !matches!(text.as_str(), "true" | "false" | "null") && !is_name(text));
+
+        let mut masks = Self::new(&built, repeated, &words, shows_variables);
+        for difference in differences {
+            masks.hide_difference(difference);
+        }
+        masks
+    }
+
+    fn new(
+        built: &BTreeSet<String>,
+        mut known: BTreeSet<String>,
+        words: &BTreeSet<String>,
+        shows_variables: bool,
+    ) -> Self {
+        known.extend(built.iter().cloned());
         Self {
             masks: Masks::showing_variables(shows_variables),
+            search: prepare_search(known.iter()),
+            search_in_images: prepare_search(built.iter()),
+            search_in_values: prepare_search(known.union(words)),
             known,
-            search,
+            credentials: BTreeSet::new(),
             depth: 0,
         }
     }
@@ -93,7 +136,6 @@ impl<'a> HandwrittenMasks<'a> {
         }
         // Lines of a file do not show which object they belong to.
         difference.hunks.clear();
-        self.masks.mask_quotations(difference);
     }
 
     fn hide_change(&mut self, subject: &SubjectKind, change: &mut Change) {
@@ -121,14 +163,23 @@ impl<'a> HandwrittenMasks<'a> {
         match value {
             Value::Object(map) => self.hide_fields(map, position),
             Value::Array(items) => self.hide_items(items, position),
-            Value::String(text) if self.is_hidden(text, position, side) => *text = self.masks.placeholder_for(text),
-            Value::String(text) if is_image(position.field.name, text) => *text = self.replace_known(text),
+            Value::String(text) if self.is_hidden(text, position, side) => *text = self.hide_whole(text, position),
+            Value::String(text) if is_image(position.field.name, text) => {
+                *text = self.masks.replace_found(text, self.search_in_images.as_ref());
+            }
             Value::String(text) => *text = self.mask_document(text),
             Value::Number(number) if self.is_hidden(&number.to_string(), position, side) => {
-                *value = self.masks.placeholder_for(&number.to_string()).into();
+                *value = self.hide_whole(&number.to_string(), position).into();
             }
             Value::Null | Value::Bool(_) | Value::Number(_) => {}
         }
+    }
+
+    fn hide_whole(&mut self, text: &str, position: HandwrittenPosition<'_>) -> String {
+        if position.is_secret() || credential::needs_mask(position.field.name, text) {
+            self.credentials.insert(text.to_owned());
+        }
+        self.masks.placeholder_for(text)
     }
 
     fn is_hidden(&self, text: &str, position: HandwrittenPosition<'_>, side: MaskedSide<'_>) -> bool {
@@ -190,7 +241,7 @@ impl<'a> HandwrittenMasks<'a> {
             return if text.lines().any(may_introduce_secret) {
                 self.masks.placeholder_for(text)
             } else {
-                self.mask_text(text)
+                self.mask_value_text(text)
             };
         };
 
@@ -209,7 +260,7 @@ impl<'a> HandwrittenMasks<'a> {
             // JSON has nothing but its fields, and searching a large dashboard again would be slow.
             _ if masked == original && serde_json::from_str::<IgnoredAny>(text).is_ok() => text.to_owned(),
             // The fields of YAML do not include its comments.
-            _ if masked == original && !has_secret_comment(text) => self.mask_text(text),
+            _ if masked == original && !has_secret_comment(text) => self.mask_value_text(text),
             [json] if is_json(text) && text.trim().contains('\n') => format!("{json:#}\n"),
             [json] if is_json(text) => json.to_string(),
             documents => {
@@ -228,41 +279,37 @@ impl<'a> HandwrittenMasks<'a> {
         }
     }
 
-    /// Hides credentials and known secrets. A line with both is hidden whole, because either replacement could cut
-    /// the other value in two and leave a part of it.
-    fn mask_text(&mut self, text: &str) -> String {
-        let detected = self.masks.text(text);
-        let mut lines = Vec::new();
-        for (line, detected) in text.split('\n').zip(detected.split('\n')) {
-            lines.push(if line == detected {
-                self.replace_known(line)
-            } else if self.search.as_ref().is_none_or(|search| search.is_match(line)) {
-                self.masks.placeholder_for(line)
-            } else {
-                detected.to_owned()
-            });
-        }
-        lines.join("\n")
+    /// Masks a sentence of the report, which may quote a file or a value.
+    pub(crate) fn mask_text(&mut self, text: &str) -> String {
+        hide_in_lines(&mut self.masks, text, self.search.as_ref())
+    }
+
+    fn mask_value_text(&mut self, text: &str) -> String {
+        hide_in_lines(&mut self.masks, text, self.search_in_values.as_ref())
     }
 
     fn replace_known(&mut self, text: &str) -> String {
-        let Some(search) = &self.search else {
-            return self.masks.placeholder_for(text);
-        };
-        let mut replaced = String::new();
-        search.replace_all_with(text, &mut replaced, |found, secret, replaced| {
-            // A Secret with the user `postgres` must not garble every `postgresql`, which would also reveal it.
-            let is_inside_word = text[..found.start()].ends_with(char::is_alphabetic)
-                || text[found.end()..].starts_with(char::is_alphabetic);
-            if is_inside_word && !is_distinctive(secret) {
-                replaced.push_str(secret);
-            } else {
-                replaced.push_str(&self.masks.placeholder_for(secret));
-            }
-            true
-        });
-        replaced
+        self.masks.replace_found(text, self.search.as_ref())
     }
+}
+
+/// Hides credentials, and what `search` finds. A line with both is hidden whole, because either replacement could cut
+/// the other value in two and leave a part of it.
+fn hide_in_lines(masks: &mut Masks, text: &str, search: Option<&AhoCorasick>) -> String {
+    let detected = masks.text(text);
+    let mut lines = Vec::new();
+    for (line, detected) in text.split('\n').zip(detected.split('\n')) {
+        let searched = masks.replace_found(line, search);
+        // After the first pass the search also knows the credentials, so both usually agree.
+        lines.push(if line == detected || searched == detected {
+            searched
+        } else if searched == line {
+            detected.to_owned()
+        } else {
+            masks.placeholder_for(line)
+        });
+    }
+    lines.join("\n")
 }
 
 fn is_json(text: &str) -> bool {

@@ -26,6 +26,11 @@ pub(crate) fn search_for_values(values: impl IntoIterator<Item = impl AsRef<[u8]
         .ok()
 }
 
+/// Whether a value is unlikely to stand in another text by chance, as a short value or a plain word may.
+pub(crate) fn is_distinctive(value: &str) -> bool {
+    value.len() >= 16 || value.len() >= 6 && !value.chars().all(char::is_lowercase)
+}
+
 /// `name: value` or `name = value`.
 static PAIR: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r#"([A-Za-z_][A-Za-z0-9_.-]*)["']?[ \t]*[:=][ \t]*("[^"\n]*"?|'[^'\n]*'?|[^\s,}\]\[{"'][^\s,}\]]*)"#)

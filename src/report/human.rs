@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use aho_corasick::AhoCorasick;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 
@@ -14,6 +15,7 @@ use super::{Look, Places, Section};
 use crate::blueprint::secrets;
 use crate::diagnostics::{self, Diagnostic, Label};
 use crate::document::{Document, Span};
+use crate::knowledge::secrets::{is_distinctive, search_for_values};
 
 /// The text that these rules mark is never shown.
 const CREDENTIAL_RULES: [&str; 3] = ["BP014", "BP027", "PG022"];
@@ -168,6 +170,8 @@ struct Redactions {
     refused: Vec<Span>,
     /// The data of Secrets in the files that excerpts are taken from.
     data: BTreeMap<u32, Vec<Range<usize>>>,
+    /// Finds the credentials that any excerpt hides, because another line may repeat one under an innocent name.
+    repeated: Option<AhoCorasick>,
 }
 
 impl Redactions {
@@ -182,7 +186,8 @@ impl Redactions {
             .findings
             .iter()
             .flat_map(|finding| finding.related.iter().chain([&finding.primary]));
-        let files: BTreeSet<u32> = labels.map(|label| span(label).file).collect();
+        let marked: BTreeSet<Span> = labels.map(span).collect();
+        let files: BTreeSet<u32> = marked.iter().map(|span| span.file).collect();
         let sources = files
             .into_iter()
             .filter_map(|file| Some((file, section.document.sources.get(file as usize)?)));
@@ -192,8 +197,35 @@ impl Redactions {
             refused.extend(secret_values(source, file, blocks));
         }
         refused.sort_unstable();
-        Self { refused, data }
+        let hidden = list_hidden_values(section.document, &marked, &data);
+        Self {
+            refused,
+            data,
+            repeated: search_for_values(hidden),
+        }
     }
+}
+
+/// The credentials in the lines around the `marked` places.
+fn list_hidden_values<'a>(
+    document: &'a Document,
+    marked: &BTreeSet<Span>,
+    data: &BTreeMap<u32, Vec<Range<usize>>>,
+) -> BTreeSet<&'a str> {
+    let mut values = BTreeSet::new();
+    for span in marked {
+        let Some((source, data)) = document.sources.get(span.file as usize).zip(data.get(&span.file)) else {
+            continue;
+        };
+        let (window, _) = source.window(*span, 1);
+        if window.len() <= LONGEST_LINE {
+            let found = secrets::find(&source.text, window, data).into_iter();
+            let texts = found.filter_map(|range| source.text.get(range));
+            values.extend(texts.map(|text| text.trim().trim_matches(['"', '\''])));
+        }
+    }
+    values.retain(|value| is_distinctive(value));
+    values
 }
 
 /// Renders a finding with its excerpt and additional notes.
@@ -259,7 +291,9 @@ fn redact_excerpt<'a>(redactions: &Redactions, file: u32, whole: &'a str, range:
     let spans = spans.map(|span| span.start as usize..span.end as usize);
     let data = redactions.data.get(&file).map(Vec::as_slice).unwrap_or_default();
     let mut out = Cow::Borrowed(text);
-    for span in spans.chain(secrets::find(whole, range, data)) {
+    let repeated = redactions.repeated.iter().flat_map(|search| search.find_iter(text));
+    let repeated = repeated.map(|found| start + found.start()..start + found.end());
+    for span in spans.chain(secrets::find(whole, range, data)).chain(repeated) {
         let from = span.start.max(start) - start;
         let to = span.end.max(start) - start;
         let Some(secret) = out.get(from..to.min(text.len())) else {

@@ -141,7 +141,7 @@ fn leftovers_and_settings_are_masked_wherever_a_change_repeats_them() {
             None => SubjectKind::File(subject.to_owned()),
         };
         let mut difference = Difference::new("", subject.to_owned(), kind, ChangeKind::Left, vec![change]);
-        Masks::default().hide(&mut difference);
+        Masks::default().hide(std::slice::from_mut(&mut difference));
         assert!(!format!("{difference:?}").contains("c4nary"), "{difference:?}");
     }
 }

@@ -99,3 +99,38 @@ fn a_generator_cannot_quote_a_file_that_git_ignores() {
         .prints("not in this repository")
         .lacks("noctem");
 }
+
+#[test]
+fn a_value_that_one_row_hides_shows_in_no_other() {
+    const VALUES: &str = "mail: {password: canary-a@N}\nsecrets: {pay: canary-b@N, word: plain@Wword}\n";
+    const TEMPLATE: &str = r#"apiVersion: apps/v1
+kind: Deployment
+metadata: {name: api, namespace: shop}
+spec:
+  template:
+    spec:
+      containers:
+        - name: api
+          env:
+            - name: MAIL
+              value: "shop:{{ .Values.mail.password }}"
+          args:
+            - "{{ .Values.secrets.pay }}"
+            - "{{ .Values.secrets.word }}"
+"#;
+    let values = |number: &str, word: &str| VALUES.replace("@N", number).replace("@W", word);
+    let shell = committed(&[
+        ("k8s/shop/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n"),
+        ("k8s/shop/values.yaml", &values("1", "old")),
+        ("k8s/shop/templates/api.yaml", TEMPLATE),
+    ]);
+    shell.write("k8s/shop/values.yaml", &values("2", "new"));
+    for format in ["human", "markdown", "json"] {
+        let result = gate(&shell, &format!("--format {format}"));
+        result
+            .prints("shop:(secret ")
+            .lacks("canary")
+            .lacks("plainold")
+            .lacks("plainnew");
+    }
+}
