@@ -10,6 +10,7 @@ mod config;
 mod config_name;
 mod excluded;
 pub(crate) mod exit;
+mod expansion;
 mod inputs;
 mod output;
 mod path_levels;

@@ -4,6 +4,8 @@
 
 pub(crate) mod alike;
 pub(crate) mod de;
+pub(crate) mod edits;
+pub(crate) mod expansion;
 pub(crate) mod fields;
 mod index;
 pub(crate) mod json;

@@ -8,6 +8,7 @@ use std::collections::{HashMap, HashSet};
 
 use granit_parser::{Event, ScalarStyle};
 
+use super::expansion::copy_tree;
 use super::loose_yaml::{MAX_DEPTH, join_block_indicators, join_quoted_lines, new_parser};
 use super::node::{Entry, Node, NodeKind, Scalar};
 use super::stream::{PartKind, StreamPart, split_stream};
@@ -370,7 +371,7 @@ impl YamlTreeBuilder {
                 self.push_value(node, anchor);
             }
             Event::Alias(id) => {
-                if let Some(node) = self.anchors.get(&id).cloned() {
+                if let Some(node) = self.anchors.get(&id).map(copy_tree) {
                     self.aliased += count_nodes(&node);
                     if self.aliased > MAX_ALIASED_NODES {
                         self.report_error(
@@ -488,7 +489,7 @@ impl YamlTreeBuilder {
 
     fn push_value(&mut self, node: Node, anchor: usize) {
         if anchor != 0 {
-            self.anchors.insert(anchor, node.clone());
+            self.anchors.insert(anchor, copy_tree(&node));
         }
         let file = self.file;
         let whole = self.mode == YamlMode::Foreign && self.stack.len() == 1;

@@ -14,6 +14,7 @@ use super::record::{BuildGap, GapResult};
 use super::request::{BuildRequest, DeployerContext};
 use super::roots::SyncPath;
 use crate::diagnostics::gap::GapReason;
+use crate::document::expansion::{copy_tree, spend_on_text};
 use crate::document::{Node, NodeKind, Span};
 use crate::env::paths;
 use crate::kubernetes::tree::ObjectTree;
@@ -90,7 +91,7 @@ fn render_applications(
     if let Some(git) = generator.get("git") {
         for path in directories {
             let mut parameters = path_parameters(git, path);
-            let mut values = git.child("values").clone();
+            let mut values = copy_tree(git.child("values"));
             renderer.render(&mut values, &parameters)?;
             add_parameters(&mut parameters, "values.", &values);
             all.push(parameters);
@@ -100,7 +101,7 @@ fn render_applications(
     let mut applications = Vec::new();
     for parameters in &all {
         renderer.spend(size_in_bytes(template), span_at(set, "metadata.name"))?;
-        let mut application = template.clone();
+        let mut application = copy_tree(template);
         renderer.render(&mut application, parameters)?;
         set_text(&mut application, "apiVersion", "argoproj.io/v1alpha1");
         set_text(&mut application, "kind", "Application");
@@ -148,6 +149,7 @@ fn check_generator(generator: &Node) -> GapResult<()> {
 fn add_parameters(parameters: &mut GeneratedParameters, prefix: &str, map: &Node) {
     for (key, value) in map.entries() {
         if let Some(text) = value.string() {
+            spend_on_text(prefix);
             parameters.insert(format!("{prefix}{key}"), text.to_owned());
         }
         add_parameters(parameters, &format!("{prefix}{key}."), value);
@@ -272,6 +274,7 @@ impl ApplicationRenderer {
                 None => &text[before.len()..text.len() - after.len()],
             };
             self.spend(value.len(), at)?;
+            spend_on_text(value);
             rendered.push_str(before);
             rendered.push_str(value);
             text = after;

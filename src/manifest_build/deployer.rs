@@ -3,6 +3,7 @@
 use super::nodes::{given_text, span_at};
 use super::record::{BuildOwner, GapDeployer};
 use super::references::DeployedName;
+use crate::document::expansion::copy_tree;
 use crate::document::url::UrlParts;
 use crate::document::{Node, Span};
 pub(super) use crate::kubernetes::deployers::DeployerType;
@@ -65,7 +66,7 @@ impl FoundDeployer {
             label: self.name.to_string(),
             owner: self.as_owner(),
             namespace: self.target_namespace().map(str::to_owned),
-            object: self.object.clone(),
+            object: copy_tree(&self.object),
         }
     }
 }

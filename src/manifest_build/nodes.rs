@@ -1,11 +1,13 @@
 //! Edits trees without losing their spans, and writes them as YAML.
 
+use crate::document::expansion::spend_on_text;
 use crate::document::node::{Entry, Scalar};
 use crate::document::quote::push_yaml;
 use crate::document::{Node, NodeKind, Span, plain};
 use crate::kubernetes::tree::ObjectTree;
 
 pub(crate) fn text_node(text: &str, span: Span) -> Node {
+    spend_on_text(text);
     let kind = NodeKind::Scalar(Scalar {
         text: text.into(),
         plain: false,
@@ -59,6 +61,7 @@ pub(crate) fn field_mut<'a>(node: &'a mut Node, key: &str) -> &'a mut Node {
         .position(|entry| &*entry.key == key)
         .unwrap_or(entries.len());
     if index == entries.len() {
+        spend_on_text(key);
         entries.push(Entry {
             key: key.into(),
             key_span: span,

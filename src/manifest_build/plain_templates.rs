@@ -13,6 +13,7 @@ use super::listing::{has_extension, is_chart};
 use super::manifest::ManifestFile;
 use super::nodes::visit_scalars;
 use super::repository::{BuildRepository, directory_of};
+use crate::document::expansion::spend_on_text;
 use crate::document::{Node, NodeKind, Source};
 use crate::kubernetes::tree::ObjectTree;
 
@@ -280,6 +281,7 @@ impl MaskedTemplate {
             return None;
         }
         self.text.push_str(&format!("{MARK}{padding}{number}{MARK}"));
+        spend_on_text(&text);
         self.printed.push(text);
         self.is_within_line = true;
         Some(())

@@ -12,6 +12,7 @@ use super::references::{DeployedName, ReferencedObjects, read_data};
 use super::repository::{BuildResult, failed};
 use super::secrets::MIN_SECRET_BYTES;
 use crate::diagnostics::gap::GapReason;
+use crate::document::expansion::{spend, spend_on_tree};
 use crate::document::{Node, NodeKind, Source, Span};
 use crate::knowledge::placeholders::placeholder;
 use crate::kubernetes::deployers::is_exempt_from_substitution;
@@ -293,6 +294,7 @@ impl VariableExpander {
         let Ok([mut substituted]) = <[Node; 1]>::try_from(parsed) else {
             return Ok(None);
         };
+        spend_on_tree(&substituted);
         copy_spans(object, &mut substituted);
         Ok(Some(substituted))
     }
@@ -373,6 +375,7 @@ impl VariableExpander {
         if self.written_bytes as u64 > MAX_OUTPUT_MIB << 20 {
             return Err(OutputTooLarge);
         }
+        spend(text.len());
         out.push_str(text);
         Ok(())
     }

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::included::IncludedObject;
+use crate::document::expansion::copy_tree;
 use crate::document::{Node, Span};
 use crate::kubernetes::tree::ObjectTree;
 use crate::manifest_build::nodes::{empty_map, field_mut, given_text, set_text, text_node};
@@ -61,7 +62,7 @@ impl GeneratorKind {
         for options in [shared_options, generator.child("options")] {
             for map in ["labels", "annotations"] {
                 for (key, value) in options.child(map).entries() {
-                    *field_mut(field_mut(field_mut(object, "metadata"), map), key) = value.clone();
+                    *field_mut(field_mut(field_mut(object, "metadata"), map), key) = copy_tree(value);
                 }
             }
         }

@@ -3,6 +3,7 @@
 use regex_lite::Regex;
 
 use super::included::IncludedObject;
+use crate::document::expansion::copy_tree;
 use crate::document::{Node, NodeKind, plain};
 use crate::kubernetes::tree::ObjectTree;
 use crate::manifest_build::nodes::{api_group, empty_map, field_mut, given_text, set_text, size_in_bytes, take_field};
@@ -113,7 +114,7 @@ pub(super) fn apply_patch<'a>(object: &mut IncludedObject, patch: &'a Node, opti
 
     // Kustomize has no schema of custom kinds, and replaces their lists.
     let merges_lists = !api_group(&object.node).contains('.');
-    let mut patch = patch.clone();
+    let mut patch = copy_tree(patch);
     take_field(&mut patch, "apiVersion");
     take_field(field_mut(&mut patch, "metadata"), "namespace");
     if options.text("allowKindChange") != "true" {
@@ -221,10 +222,8 @@ fn apply_operation(object: &mut Node, operation: &Node) -> Option<()> {
     let from = split_pointer(operation.text("from"));
     let verb = operation.text("op");
     let value = match verb {
-        "add" | "replace" => operation.get("value")?.clone(),
-        "copy" => follow(object, &from)
-            .filter(|value| size_in_bytes(value) <= MAX_COPIED_BYTES)?
-            .clone(),
+        "add" | "replace" => copy_tree(operation.get("value")?),
+        "copy" => copy_tree(follow(object, &from).filter(|value| size_in_bytes(value) <= MAX_COPIED_BYTES)?),
         "move" => remove(object, &from)?,
         "remove" => return remove(object, &path).map(drop),
         "test" => {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::included::IncludedObject;
+use crate::document::expansion::copy_tree;
 use crate::document::{Node, NodeKind};
 use crate::knowledge::image::ImageName;
 use crate::kubernetes::id::ObjectId;
@@ -83,7 +84,7 @@ fn set_namespace(object: &mut IncludedObject, namespace: &Node) {
     };
     if object.node.text(path) != name {
         object.remember_id();
-        *path_mut(object.edit(), path) = namespace.clone();
+        *path_mut(object.edit(), path) = copy_tree(namespace);
     }
 }
 
@@ -138,7 +139,7 @@ fn follow_renamed(key: &str, value: &mut Node, renamed: &BTreeSet<(String, Strin
 
 fn add_pairs(object: &mut IncludedObject, path: &str, pairs: &Node) {
     for (key, value) in pairs.entries() {
-        *field_mut(path_mut(object.edit(), path), key) = value.clone();
+        *field_mut(path_mut(object.edit(), path), key) = copy_tree(value);
     }
 }
 
@@ -169,7 +170,7 @@ fn add_to_templates(object: &mut IncludedObject, field: &str, pairs: &Node) {
     if field == "labels" && object.node.at("spec.volumeClaimTemplates").is_list() {
         for template in items_mut(field_mut(object.edit(), "spec"), "volumeClaimTemplates") {
             for (key, value) in pairs.entries() {
-                *field_mut(path_mut(template, "metadata.labels"), key) = value.clone();
+                *field_mut(path_mut(template, "metadata.labels"), key) = copy_tree(value);
             }
         }
     }
@@ -186,7 +187,7 @@ pub(super) fn set_replicas(objects: &mut [IncludedObject], entry: &Node) -> bool
         );
         let has_name = object.node.text("metadata.name") == name || object.former_ids.iter().any(|id| id.name == name);
         if is_scalable && has_name {
-            *path_mut(object.edit(), "spec.replicas") = entry.child("count").clone();
+            *path_mut(object.edit(), "spec.replicas") = copy_tree(entry.child("count"));
             is_found = true;
         }
     }
