@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use rayon::prelude::*;
 
+use super::conditions::find_deciding_value;
 use super::output::TracedObjects;
 use super::part::{BuildPart, BuiltPart, PreparedBuild, invalid_manifest};
 use super::printed::parse_objects;
@@ -72,7 +73,7 @@ impl<'a> BatchRunner<'a> {
             ))
         } else if self.bytes >= MAX_TOTAL_MIB << 20 {
             Err(size_gap(at))
-        } else if self.deadline.is_some_and(|deadline| Instant::now() > deadline) {
+        } else if self.is_past_deadline() {
             Err(self.time_gap(at))
         } else {
             Ok(())
@@ -101,6 +102,7 @@ impl<'a> BatchRunner<'a> {
         finish: impl Fn(usize, &mut BuiltPart) + Sync,
     ) -> Vec<BuiltPart> {
         let build_part = |(index, part): (usize, BuildPart<PreparedBuild>)| {
+            let deciding = self.find_condition(repository, &part);
             let mut built = BuildPart {
                 content: part
                     .content
@@ -117,7 +119,7 @@ impl<'a> BatchRunner<'a> {
             if built.fall_back() {
                 finish(index, &mut built);
             }
-            built.doubt_unprinted_values();
+            built.doubt_conditions(deciding);
             built
         };
         // Threads repay their cost only while programs run.
@@ -137,6 +139,21 @@ impl<'a> BatchRunner<'a> {
             }
         }
         built
+    }
+
+    /// The place of an unknown value on which the chart of a part branches.
+    fn find_condition(&self, repository: &BuildRepository, part: &BuildPart<PreparedBuild>) -> Option<Span> {
+        let Ok(PreparedBuild::Job(job)) = &part.content else {
+            return None;
+        };
+        if self.is_past_deadline() {
+            return None;
+        }
+        find_deciding_value(self.runner, repository, job, &part.unknown_values).map(|value| value.span)
+    }
+
+    fn is_past_deadline(&self) -> bool {
+        self.deadline.is_some_and(|deadline| Instant::now() > deadline)
     }
 
     fn build(&self, repository: &BuildRepository, prepared: PreparedBuild, at: Span) -> GapResult<TracedObjects> {

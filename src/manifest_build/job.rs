@@ -36,6 +36,14 @@ impl BuildJob {
         }
     }
 
+    /// The job of Helm, whose output may pass through post-renderers.
+    pub(super) fn find_chart(&self) -> Option<&Self> {
+        match &self.trace {
+            BuildTrace::Chart(_) => Some(self),
+            BuildTrace::Overlay(_) => self.inner.first()?.job.find_chart(),
+        }
+    }
+
     pub(super) fn count_builds(&self) -> usize {
         1 + self.inner.iter().map(|inner| inner.job.count_builds()).sum::<usize>()
     }

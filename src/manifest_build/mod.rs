@@ -25,6 +25,7 @@ pub(crate) mod chart_pull;
 mod chart_trace;
 mod chart_values;
 mod chart_version;
+mod conditions;
 pub(crate) mod deployer;
 mod entry;
 mod expanded;
@@ -69,8 +70,8 @@ pub(crate) mod survey;
 mod translate;
 pub(crate) mod unapplied;
 mod undefined_variables;
+pub(crate) mod written_releases;
 
-pub(crate) use argo_variables::expand_build_variables;
 pub(crate) use built_in::OverlayEdits;
 pub(crate) use chart_directory::ChartDirectory;
 pub(crate) use deployer::is_deployer;

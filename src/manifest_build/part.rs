@@ -342,8 +342,9 @@ impl BuiltPart {
         }
     }
 
-    /// A placeholder that a chart does not print may have gone into a condition, where it counts as true.
-    pub(super) fn doubt_unprinted_values(&mut self) {
+    /// A placeholder counts as true in a condition. It may have gone into one if the chart does not print it, and it
+    /// has if it is the `deciding` value.
+    pub(super) fn doubt_conditions(&mut self, deciding: Option<Span>) {
         let Ok(TracedObjects {
             objects,
             printed: Some(printed),
@@ -354,17 +355,18 @@ impl BuiltPart {
         let decoded = LazyCell::new(|| secrets::in_objects(objects));
         let is_printed =
             |text: &str| printed.source.text.contains(text) || decoded.iter().any(|value| value.contains(text));
-        if let Some(value) = self.unknown_values.iter().find(|value| !is_printed(value.text(""))) {
+        let unprinted = self.unknown_values.iter().find(|value| !is_printed(value.text("")));
+        if let Some(span) = deciding.or(unprinted.map(|value| value.span)) {
             self.record.has_unknown_condition = true;
             let cause = "this value is unknown, and may decide which objects the chart renders";
             self.record.gaps.push(BuildGap::new(
                 GapReason::Value,
-                value.span,
+                span,
                 cause,
                 GapReason::Value.next_step(),
             ));
         } else if let Some(value) = self.unknown_values.first() {
-            let text = "the chart only prints this unknown value; in a condition, it would count as true";
+            let text = "the chart prints this unknown value, and compares it with no other text";
             self.record.assume(value.span, text.to_owned());
         }
     }

@@ -48,6 +48,27 @@ impl BuildInput {
         hash.finalize().into()
     }
 
+    /// A copy of Helm's input in which `edit` has changed the options, and the files that `--values` names.
+    pub(super) fn with_values_edited(&self, edit: &dyn Fn(&str) -> String) -> Self {
+        let mut files = self.files.clone();
+        for name in self
+            .arguments
+            .iter()
+            .filter_map(|option| option.strip_prefix("--values="))
+        {
+            if let Some(bytes) = files.get_mut(Path::new(name))
+                && let Ok(text) = str::from_utf8(bytes)
+            {
+                *bytes = edit(text).into_bytes();
+            }
+        }
+        Self {
+            arguments: self.arguments.iter().map(|option| edit(option)).collect(),
+            files,
+            ..Self::default()
+        }
+    }
+
     pub(super) fn files(&self) -> impl Iterator<Item = (&PathBuf, &Vec<u8>)> {
         self.files.iter()
     }

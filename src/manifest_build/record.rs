@@ -162,7 +162,7 @@ pub(crate) struct BuildRecord {
     pub omitted_charts: Vec<(String, BuildGap)>,
     /// The names of the dependencies without which a local chart is rendered, each with its gap.
     pub omitted_dependencies: Vec<(String, BuildGap)>,
-    /// Whether a chart got an unknown value that it does not print, and may have used in a condition.
+    /// Whether a chart got an unknown value that it has used in a condition, or may have.
     pub has_unknown_condition: bool,
     /// The directories that an ApplicationSet excludes.
     pub excluded_directories: BTreeSet<PathBuf>,

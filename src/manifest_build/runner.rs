@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::job::BuildJob;
 use super::printed::{BuildTrace, ProgramOutput};
-use super::program::{BuildProgram, BuildRunError, InputDigest, MAX_OUTPUT_MIB};
+use super::program::{BuildInput, BuildProgram, BuildRunError, InputDigest, MAX_OUTPUT_MIB};
 use super::record::{BuildError, BuildGap};
 use super::repository::{BuildRepository, failed};
 use super::secrets::{self, SecretMask};
@@ -96,13 +96,24 @@ impl BuildRunner {
         }
         let program = self.find_program(repository, &job.trace)?;
         let printed = self
-            .print(program, &job)
+            .print(program, &job.input, &job.trace)
             .map_err(|error| JobError::Failed(self.describe_error(program, &job, error)))?;
         ProgramOutput::parse(&printed, job.trace, resources, job.anchor).ok_or_else(|| {
             let title = format!("hagen cannot read the output of `{}`", program.name);
             let fix = "pipe it into `hagen check --files -` to see the line";
             JobError::Failed(failed(job.anchor, title, fix))
         })
+    }
+
+    /// Runs the program of a `trace` on another input. `None` if it fails.
+    pub(super) fn print_input(
+        &self,
+        repository: &BuildRepository,
+        input: &BuildInput,
+        trace: &BuildTrace,
+    ) -> Option<String> {
+        self.print(self.find_program(repository, trace).ok()?, input, trace)
+            .ok()
     }
 
     fn find_program(&self, repository: &BuildRepository, trace: &BuildTrace) -> Result<&BuildProgram, JobError> {
@@ -117,15 +128,15 @@ impl BuildRunner {
         found.as_ref().map_err(|error| JobError::MissingProgram(error.clone()))
     }
 
-    fn print(&self, program: &BuildProgram, job: &BuildJob) -> Result<String, BuildRunError> {
+    fn print(&self, program: &BuildProgram, input: &BuildInput, trace: &BuildTrace) -> Result<String, BuildRunError> {
         let outputs = || self.outputs.lock().unwrap_or_else(PoisonError::into_inner);
-        let digest = job.input.digest();
+        let digest = input.digest();
         if let Some(printed) = outputs().get(&digest) {
             return Ok(printed.clone());
         }
-        let run = || program.run(&job.input, self.timeout);
-        let printed = match job.trace {
-            BuildTrace::Chart(_) if may_be_random(&job.input) => mask_random(&run()?, &run()?),
+        let run = || program.run(input, self.timeout);
+        let printed = match trace {
+            BuildTrace::Chart(_) if may_be_random(input) => mask_random(&run()?, &run()?),
             BuildTrace::Chart(_) | BuildTrace::Overlay(_) => run()?,
         };
         outputs().insert(digest, printed.clone());

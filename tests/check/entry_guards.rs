@@ -189,3 +189,34 @@ fn deeply_nested_defaults_do_not_end_the_run() {
     shell.write("repo/app/objects.yaml", &config_map(&nested));
     run(&shell, ASSESS).prints("orders");
 }
+
+#[test]
+fn a_printed_value_that_also_decides_a_backup_is_unknown() {
+    let release = "\
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: wiki, namespace: shop}
+spec:
+  chart: {spec: {chart: chart, sourceRef: {kind: GitRepository, name: own, namespace: flux-system}}}
+  values:
+    bucket: ${BUCKET}
+";
+    let variables = "path: app, postBuild: {substituteFrom: [{kind: Secret, name: absent}]}";
+    let assess = |conditional_kind: &str| {
+        // The chart prints the value, and adds an object unless the value is empty.
+        let script = format!(
+            "[ \"$1\" = template ] || {PRINT_APP}\n\
+             echo \"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: wiki}}, data: $(cat values-*)}}\"\n\
+             grep -q hagen-unknown values-* || exit 0\n\
+             echo ---; echo '{{apiVersion: v1, kind: {conditional_kind}, metadata: {{name: more}}}}'"
+        );
+        let shell = repository(&kustomization("app", variables), &script);
+        shell.write("repo/app/objects.yaml", release);
+        shell.write("repo/chart/Chart.yaml", "apiVersion: v2\nname: wiki\nversion: 1.0.0\n");
+        run(&shell, ASSESS)
+    };
+    assess("ScheduledBackup").prints("may decide which objects the chart renders");
+    assess("Secret")
+        .prints("the chart prints this unknown value")
+        .lacks("may decide");
+}

@@ -2,6 +2,7 @@
 
 use crate::document::{Node, NodeKind, plain};
 use crate::knowledge::placeholders::placeholder;
+use crate::kubernetes::tree::ObjectTree;
 use crate::state::running::SourceObject;
 
 /// The keys whose numbers say how many pods run.
@@ -15,27 +16,27 @@ const COUNT_KEYS: [&str; 7] = [
     "size",
 ];
 
-/// Replaces each number of pods by a placeholder, which makes the verdicts on that component unknown.
-pub(super) fn doubt_counts(object: &mut SourceObject) {
+/// The keys at or below which a backup gets its times.
+const SCHEDULE_KEYS: [&str; 2] = ["schedule", "schedules"];
+
+/// Replaces each number of pods and each schedule by a placeholder, which makes the verdicts on them unknown.
+pub(super) fn doubt_settings(object: &mut SourceObject) {
     if let Some(tree) = &mut object.tree {
-        replace_counts(tree);
+        replace_settings(tree, false);
         object.value = plain::json(tree);
     }
 }
 
-fn replace_counts(node: &mut Node) {
+fn replace_settings(node: &mut Node, is_doubted: bool) {
     match &mut node.kind {
+        NodeKind::Scalar(scalar) if is_doubted => scalar.text = placeholder("condition").into(),
         NodeKind::Scalar(_) => {}
-        NodeKind::List(items) => items.iter_mut().for_each(replace_counts),
+        NodeKind::List(items) => items.iter_mut().for_each(|item| replace_settings(item, is_doubted)),
         NodeKind::Map(entries) => {
             for entry in entries {
-                if let NodeKind::Scalar(scalar) = &mut entry.value.kind
-                    && COUNT_KEYS.contains(&&*entry.key)
-                    && scalar.text.parse::<u32>().is_ok()
-                {
-                    scalar.text = placeholder("condition").into();
-                }
-                replace_counts(&mut entry.value);
+                let is_count = COUNT_KEYS.contains(&&*entry.key) && entry.value.text("").parse::<u32>().is_ok();
+                let is_schedule = SCHEDULE_KEYS.contains(&&*entry.key);
+                replace_settings(&mut entry.value, is_doubted || is_count || is_schedule);
             }
         }
     }

@@ -120,7 +120,7 @@ fn add_output(
         Ok(mut objects) => {
             objects.retain(|object| !is_installed(&object.value));
             if has_unknown_condition {
-                objects.iter_mut().for_each(conditions::doubt_counts);
+                objects.iter_mut().for_each(conditions::doubt_settings);
             }
             sources.objects.extend(objects);
         }
