@@ -62,6 +62,15 @@ pub(crate) fn is_gzip(bytes: &[u8]) -> bool {
     bytes.starts_with(&[0x1f, 0x8b])
 }
 
+/// The text of a script or a configuration file, which its program reads in any code page. `None` for binary data.
+///
+/// Bytes that are not Unicode count as Latin-1, so that two different files never give the same text.
+pub(crate) fn decode_any(bytes: &[u8]) -> Option<String> {
+    let is_binary = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace() && *byte != 0x1b;
+    let as_latin = || (!bytes.iter().any(is_binary)).then(|| bytes.iter().copied().map(char::from).collect());
+    decode(bytes).ok().or_else(as_latin)
+}
+
 /// The text of a file, without its byte-order mark.
 pub(crate) fn decode(bytes: &[u8]) -> Result<String, Broken> {
     let (text, _, is_broken) = encoding_rs::UTF_8.decode(bytes);

@@ -1,6 +1,8 @@
 //! What the built-in engine found out about a build, beside its objects.
 
+use std::collections::BTreeSet;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
+use std::sync::Arc;
 
 use crate::document::{Node, Span, plain};
 
@@ -132,7 +134,12 @@ pub(crate) struct UnappliedPart {
     pub span: Span,
     /// A hash of what is written, by which two revisions tell whether the part has changed.
     pub digest: u64,
+    /// The objects that were read and that it may change.
+    pub reach: Arc<ReachedObjects>,
 }
+
+/// The file and the kind of each object. Unlike its name, they stay the same in the overlays above.
+pub(crate) type ReachedObjects = BTreeSet<(u32, String)>;
 
 pub(crate) fn digest_of(content: impl Hash) -> u64 {
     BuildHasherDefault::<DefaultHasher>::default().hash_one(content)

@@ -1,5 +1,6 @@
 //! The input of a comparison of hand-written manifests: the objects before and after a change, and what was not read.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use schemars::JsonSchema;
@@ -139,12 +140,73 @@ pub(crate) struct UncomparedFile {
     pub next_step: String,
 }
 
+/// The texts of a local chart before the change.
+pub(crate) struct ChartTexts {
+    pub name: String,
+    pub templates: Vec<String>,
+    pub default_values: String,
+}
+
+/// Something on which an edit that was not compared can have an effect.
+#[derive(Clone)]
+pub(crate) enum EditTarget {
+    /// Objects of the environments. Only those count that exist before and after the change.
+    Objects(Vec<ObjectId>),
+    /// An object that may have left the files.
+    Departed(Box<ManifestObject>),
+    /// The objects that the file itself spells out, although it is no readable manifest.
+    OwnObjects,
+    /// The objects in these texts, which are the files of a submodule.
+    Manifests(Vec<String>),
+    /// The chart to which the file belongs. `is_read` says that the plain lines of the file were compared.
+    Chart { texts: Rc<ChartTexts>, is_read: bool },
+    /// The release that takes the file as its values. It has the likely name of the chart.
+    Release(String),
+    /// Manifests that were not read, by their address.
+    Remote(String),
+    /// The resources that the file gives to Terraform.
+    Resources,
+    /// Whatever this phrase names. It may hold any data.
+    Unknown(&'static str),
+}
+
+/// The edited lines of a file that matter to a target.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum EditScope {
+    AllLines,
+    /// The lines below one of these keys, which are separated by spaces.
+    Below(&'static str),
+    /// The lines with an action of a template.
+    Actions,
+    /// The items of a Kustomization's `images` that name a datastore.
+    StoreImages,
+    /// The lines of a patch that are about volumes, backups or the image of a datastore.
+    DataSettings,
+    /// The lines that decide which Applications an ApplicationSet generates, and from which source.
+    Generators,
+    /// The effect does not follow from the edited lines. The report points at this line.
+    Effect(usize),
+}
+
+/// An edit that was not compared, with what it can reach.
+pub(crate) struct UncomparedEdit {
+    /// As in [`UncomparedFile`].
+    pub file: String,
+    /// The file before and after the change. A side that lacks the file, or has no text, is `None`.
+    pub texts: Rc<[Option<String>; 2]>,
+    pub scope: EditScope,
+    pub target: EditTarget,
+}
+
 /// Both sides of a change.
 #[derive(Default)]
 pub(crate) struct ManifestSides {
     pub environments: Vec<ManifestEnvironment>,
     pub config_files: Vec<ConfigFile>,
     pub uncompared: Vec<UncomparedFile>,
+    pub uncompared_edits: Vec<UncomparedEdit>,
+    /// The local charts of the releases whose values may have changed, by the name of their Chart.yaml.
+    pub local_charts: BTreeMap<String, Rc<ChartTexts>>,
     /// A sentence for each file or build that was readable before the change, and no longer is.
     pub broken: Vec<String>,
     /// The values that builds have substituted from Secrets. No output may show them.

@@ -9,6 +9,8 @@ use super::included::IncludedObject;
 use super::patches::{PatchSelector, apply_patch, deletes, describe_target};
 use super::transformers::{set_images, set_metadata, set_replicas};
 use crate::diagnostics::gap::GapReason;
+use crate::document::expansion::{copy_tree, spend, spend_on_text, spend_on_tree};
+use crate::document::text::decode_any;
 use crate::document::{Node, Span};
 use crate::env::paths::normalize;
 use crate::knowledge::placeholders::placeholder;
@@ -19,11 +21,11 @@ use crate::manifest_build::kustomization::apply_edit;
 use crate::manifest_build::kustomize::list_known_fields;
 use crate::manifest_build::listing::{find_kustomization, is_kustomization};
 use crate::manifest_build::manifest::ManifestFile;
-use crate::manifest_build::nodes::{given_text, is_true, scalars, text_node};
+use crate::manifest_build::nodes::{api_group, given_text, is_true, scalars, text_node};
 use crate::manifest_build::record::{BuildGap, BuildRecord, GapResult};
 use crate::manifest_build::repository::{BuildRepository, directory_of, display_name, start_of};
 use crate::manifest_build::unapplied::{
-    AppliedKustomization, OverlayFault, UnappliedPart, UnappliedReason, digest_of, digest_of_tree,
+    AppliedKustomization, OverlayFault, ReachedObjects, UnappliedPart, UnappliedReason, digest_of, digest_of_tree,
 };
 use crate::scan::parse_inline_yaml;
 
@@ -56,9 +58,6 @@ const TRANSFORMING_FIELDS: [&str; 8] = [
 const MAX_DEPTH: usize = 64;
 /// How often one build may include a file. Bases that are included twice on each level would double the work each time.
 const MAX_INCLUSIONS: usize = 5_000;
-const MAX_INCLUDED_MIB: usize = 256;
-/// The generators of one build read no further file after this much.
-const MAX_GENERATED_MIB: usize = 32;
 /// The API server accepts no larger ConfigMap or Secret.
 const MAX_OBJECT_DATA_BYTES: usize = 1 << 20;
 
@@ -82,12 +81,12 @@ pub(super) struct OverlayReader<'a> {
     /// The Kustomizations that are being read.
     open: Vec<u32>,
     inclusions: BTreeMap<u32, usize>,
-    included_bytes: usize,
-    generated_bytes: usize,
+    /// What the parts that are being skipped may change.
+    reach: Arc<ReachedObjects>,
 }
 
 impl<'a> OverlayReader<'a> {
-    pub(super) const fn new(
+    pub(super) fn new(
         repository: &'a mut BuildRepository,
         record: &'a mut BuildRecord,
         anchor: Span,
@@ -100,8 +99,7 @@ impl<'a> OverlayReader<'a> {
             edits,
             open: Vec::new(),
             inclusions: BTreeMap::new(),
-            included_bytes: 0,
-            generated_bytes: 0,
+            reach: Arc::default(),
         }
     }
 
@@ -142,8 +140,19 @@ impl<'a> OverlayReader<'a> {
                 reason,
                 span: field.span,
                 digest: digest_of_tree(field),
+                reach: Arc::clone(&self.reach),
             });
         }
+    }
+
+    /// Notes that the parts which `skip` records may change these objects.
+    fn reaching<'o>(&mut self, objects: impl Iterator<Item = &'o IncludedObject>, skip: impl FnOnce(&mut Self)) {
+        let describe = |object: &IncludedObject| (object.node.span.file, object.node.text("kind").to_owned());
+        let reach = ReachedObjects::from_iter(objects.map(describe));
+        reach.iter().for_each(|(_, kind)| spend_on_text(kind));
+        self.reach = Arc::new(reach);
+        skip(self);
+        self.reach = Arc::default();
     }
 
     fn skip_file(&mut self, reason: UnappliedReason, path: &Path) {
@@ -153,6 +162,7 @@ impl<'a> OverlayReader<'a> {
             reason,
             span: start_of(file),
             digest: digest_of(self.repository.peek_bytes(path)),
+            reach: Arc::clone(&self.reach),
         });
     }
 
@@ -166,15 +176,11 @@ impl<'a> OverlayReader<'a> {
     fn count_inclusion(&mut self, path: &Path, file: u32) -> GapResult<()> {
         let count = self.inclusions.entry(file).or_default();
         *count += 1;
-        self.included_bytes += self.repository.sources[file as usize].text.len();
-        let cause = if *count > MAX_INCLUSIONS || self.open.len() > MAX_DEPTH {
-            let name = display_name(path);
-            format!("{name} is included more than {MAX_INCLUSIONS} times or through {MAX_DEPTH} levels")
-        } else if self.included_bytes > MAX_INCLUDED_MIB << 20 {
-            format!("a Kustomization includes more than {MAX_INCLUDED_MIB} MiB")
-        } else {
+        if *count <= MAX_INCLUSIONS && self.open.len() <= MAX_DEPTH {
             return Ok(());
-        };
+        }
+        let name = display_name(path);
+        let cause = format!("{name} is included more than {MAX_INCLUSIONS} times or through {MAX_DEPTH} levels");
         let next_step = "list each base once, or name a smaller directory";
         Err(BuildGap::new(GapReason::Limit, self.anchor, cause, next_step).into())
     }
@@ -188,6 +194,8 @@ impl<'a> OverlayReader<'a> {
         }
 
         if !is_kustomization(path) || manifest.objects().next().is_some() {
+            // Each inclusion becomes a copy, at the end of the build at the latest.
+            manifest.objects().for_each(|object| spend_on_tree(object));
             objects.extend(manifest.objects().map(IncludedObject::new));
         } else if self.open.contains(&manifest.file) {
             self.skip_file(UnappliedReason::Cycle, path);
@@ -206,7 +214,7 @@ impl<'a> OverlayReader<'a> {
         edit: &Node,
         objects: &mut Vec<IncludedObject>,
     ) -> GapResult<()> {
-        let mut fields = manifest.first().clone();
+        let mut fields = copy_tree(manifest.first());
         apply_edit(&mut fields, edit);
         let first = self.record.notes.kustomizations.len();
         self.record.notes.kustomizations.push(AppliedKustomization {
@@ -272,7 +280,11 @@ impl<'a> OverlayReader<'a> {
             if !is_complete {
                 self.skip_field(UnappliedReason::FieldOfUnread(key), fields.child(key));
             } else if fields.get("configurations").is_some() {
-                self.skip_field(UnappliedReason::Field("configurations"), fields.child(key));
+                // Kustomize needs no configuration for the kinds of Kubernetes.
+                let custom = objects.iter().filter(|object| api_group(&object.node).contains('.'));
+                self.reaching(custom, |reader| {
+                    reader.skip_field(UnappliedReason::Field("configurations"), fields.child(key));
+                });
             }
         }
         Ok(())
@@ -314,24 +326,16 @@ impl<'a> OverlayReader<'a> {
         };
         let file = self.repository.source_index(&path);
         self.record.used.insert(file);
-        // This must precede every look at the bytes, because a generator can name one large file thousands of times.
-        if self.generated_bytes > MAX_GENERATED_MIB << 20 {
-            self.skip_field(UnappliedReason::Generator, entry);
-            return None;
-        }
-        let bytes = self.repository.peek_bytes(&path).filter(|bytes| !bytes.is_empty());
-        self.generated_bytes += bytes.as_ref().map_or(0, |bytes| bytes.len());
-        let stand_in = bytes.map(|bytes| placeholder(&format!("data-{:016x}", digest_of(bytes))));
+        let bytes = self.repository.peek_bytes(&path).unwrap_or_default();
+        // A generator can name one large file thousands of times.
+        spend(bytes.len());
         if has_suffix {
             self.skip_file(UnappliedReason::HashSuffix, &path);
         }
 
-        let text = &self.repository.sources[file as usize].text;
-        let span = whole_file(&self.repository.sources, file);
-        if text.is_empty() || text.len() > MAX_OBJECT_DATA_BYTES {
-            return Some(text_node(&stand_in.unwrap_or_default(), span));
-        }
-        Some(text_node(text, span))
+        let text = decode_any(&bytes).filter(|text| text.len() <= MAX_OBJECT_DATA_BYTES);
+        let text = text.unwrap_or_else(|| placeholder(&format!("data-{:016x}", digest_of(&bytes))));
+        Some(text_node(&text, whole_file(&self.repository.sources, file)))
     }
 
     /// The file or directory behind a path; `None` if it is missing, or lies outside the repository.
@@ -419,8 +423,11 @@ impl<'a> OverlayReader<'a> {
                 self.skip_field(UnappliedReason::Generator, field);
                 self.skip_named_files(UnappliedReason::Generator, directory, field);
             } else {
-                self.skip_field(UnappliedReason::Field(key), field);
-                self.skip_named_files(UnappliedReason::FieldInput, directory, field);
+                // Each replacement names its own targets.
+                self.reaching(objects.iter().filter(|_| key != "replacements"), |reader| {
+                    reader.skip_field(UnappliedReason::Field(key), field);
+                    reader.skip_named_files(UnappliedReason::FieldInput, directory, field);
+                });
             }
         }
         for (_, field) in fields.entries().filter(|(key, _)| !is_known_field(key)) {
@@ -431,7 +438,9 @@ impl<'a> OverlayReader<'a> {
         }
         for entry in fields.child("labels").items() {
             if entry.get("fields").is_some() {
-                self.skip_field(UnappliedReason::Field("labels"), entry);
+                self.reaching(objects.iter(), |reader| {
+                    reader.skip_field(UnappliedReason::Field("labels"), entry)
+                });
             }
         }
 
@@ -440,8 +449,8 @@ impl<'a> OverlayReader<'a> {
             let documents = in_file.iter().flatten();
             let replacements = documents.flat_map(|document| document.items().iter().chain([&**document]));
             for replacement in replacements.chain([entry]) {
-                if let Some(source) = replacement.get("source") {
-                    self.skip_replacement(source, objects);
+                if replacement.get("targets").is_some() {
+                    self.skip_replacement(replacement, objects);
                 }
             }
         }
@@ -459,12 +468,25 @@ impl<'a> OverlayReader<'a> {
     }
 
     /// A change to the source of a replacement also changes its targets.
-    fn skip_replacement(&mut self, source: &Node, objects: &[IncludedObject]) {
+    fn skip_replacement(&mut self, replacement: &Node, objects: &[IncludedObject]) {
+        let selections = replacement.child("targets").items().iter().map(|it| it.child("select"));
+        let selectors = Vec::from_iter(selections.map(|select| PatchSelector::new(select, select)));
+        let targets = objects
+            .iter()
+            .filter(|object| selectors.iter().any(|it| it.selects(object)));
+
+        let source = replacement.child("source");
         let selector = PatchSelector::new(source, source);
-        for object in objects.iter().filter(|object| selector.selects(object)) {
-            let steps = given_text(source, "fieldPath").unwrap_or("metadata.name").split('.');
-            let nearest = steps.fold(&*object.node, |node, step| node.get(step).unwrap_or(node));
-            self.skip_field(UnappliedReason::Field("replacements"), nearest);
-        }
+        self.reaching(targets, |reader| {
+            reader.skip_field(UnappliedReason::FieldInput, replacement);
+            for object in objects
+                .iter()
+                .filter(|object| source.is_set() && selector.selects(object))
+            {
+                let steps = given_text(source, "fieldPath").unwrap_or("metadata.name").split('.');
+                let nearest = steps.fold(&*object.node, |node, step| node.get(step).unwrap_or(node));
+                reader.skip_field(UnappliedReason::Field("replacements"), nearest);
+            }
+        });
     }
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::pod::{ConfigReference, FindObject, WorkloadPod, volume_at};
+use crate::document::text::decode_any;
 use crate::kubernetes::kinds::pod_field;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::shell::expansion::{expand_variables, is_shell};
@@ -81,6 +82,7 @@ fn entry_keys(object: &impl ObjectTree) -> impl Iterator<Item = &str> {
         .at("data")
         .entries()
         .chain(object.at("stringData").entries())
+        .chain(object.at("binaryData").entries())
         .map(|(key, _)| key)
 }
 
@@ -88,15 +90,16 @@ fn entry_keys(object: &impl ObjectTree) -> impl Iterator<Item = &str> {
 pub(crate) fn entry_text<'a>(object: &'a impl ObjectTree, key: &str) -> Option<Cow<'a, str>> {
     let plain = object.at("stringData").child(key).string();
     let data = object.at("data").child(key).string();
-    if plain.is_some() || object.text("kind") != "Secret" {
+    // Kustomize puts a script there if it has one byte that is not UTF-8.
+    let binary = object.at("binaryData").child(key).string();
+    if plain.is_some() || binary.is_none() && object.text("kind") != "Secret" {
         return plain
             .or(data)
             .filter(|_| !object.at("sops").is_set())
             .map(Cow::Borrowed);
     }
-    String::from_utf8(data_encoding::BASE64_MIME.decode(data?.as_bytes()).ok()?)
-        .ok()
-        .map(Cow::Owned)
+    let bytes = data_encoding::BASE64_MIME.decode(binary.or(data)?.as_bytes()).ok()?;
+    decode_any(&bytes).map(Cow::Owned)
 }
 
 /// A command line in the syntax of a shell.

@@ -175,7 +175,10 @@ fn a_first_overlay_does_not_remove_its_base() {
         ("k8s/base/pvc.yaml", PVC),
     ]);
     shell.write(PROD, OVERLAY);
-    gate(&shell, "").exits(0).prints("may still be applied by itself");
+    gate(&shell, "")
+        .exits(1)
+        .prints("may still be applied by itself")
+        .lacks("data-loss");
 }
 
 #[test]
@@ -222,7 +225,10 @@ fn a_directory_that_a_generator_no_longer_matches_is_removed() {
         .prints("Application argocd/shop");
 
     shell.edit("k8s/set.yaml", "- git:", "- plugin:");
-    gate(&shell, "").exits(0).prints("does not evaluate `plugin`");
+    gate(&shell, "")
+        .exits(1)
+        .prints("does not evaluate `plugin`")
+        .lacks("data-loss");
 }
 
 #[test]

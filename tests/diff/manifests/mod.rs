@@ -10,6 +10,7 @@ mod ownership;
 mod regressions;
 mod reports;
 mod secrets;
+mod uncompared;
 
 use std::os::unix::fs::PermissionsExt;
 

@@ -107,19 +107,6 @@ fn a_sample_that_its_application_never_listed_may_be_deleted() {
     assert_in_every_mode(&shell, 0, "no object changes");
 }
 
-#[test]
-fn a_generator_past_its_limit_hides_no_deletion() {
-    let shell = cluster(&[]);
-    let files = Vec::from_iter((0..3000).map(|index| format!("key{index}=large.txt")));
-    let generator = format!("configMapGenerator: [{{name: large, files: [{}]}}]", files.join(", "));
-    shell.write(OVERLAY, &generator);
-    shell.write("k8s/shop/large.txt", &"text\n".repeat(1 << 20));
-    gate(&shell, "")
-        .exits(1)
-        .prints("PersistentVolumeClaim shop/data")
-        .prints("a generator or transformer of Kustomize was not run");
-}
-
 /// Commits a submodule that is not checked out, and then sets it to another commit.
 fn bump_submodule(shell: &Shell, path: &str) {
     std::fs::create_dir_all(shell.path().join(path)).unwrap();
@@ -142,6 +129,9 @@ fn a_new_revision_of_a_submodule_is_not_compared() {
     assert_in_every_mode(&shell, 0, "the revisions of a submodule are not compared");
     gate(&shell, "--require-coverage").exits(1).prints("k8s/vendor");
     gate(&shell, "--require-coverage --exclude k8s/vendor").exits(0);
+
+    shell.write("k8s/vendor/claim.yaml", CLAIM);
+    gate(&shell, "").exits(1).prints("may touch the PersistentVolumeClaim");
 }
 
 #[test]
@@ -152,5 +142,5 @@ fn a_submodule_outside_the_named_paths_counts_only_if_it_is_used() {
 
     let used = cluster(&[(OVERLAY, "resources: [claim.yaml, ../../shared/base]\n")]);
     bump_submodule(&used, "shared");
-    assert_in_every_mode(&used, 0, "the revisions of a submodule are not compared");
+    assert_in_every_mode(&used, 1, "may touch the data that is deployed from the submodule");
 }

@@ -203,7 +203,7 @@ fn flux_uninstalls_a_release_whose_identity_changes() {
     let in_place = "docs}}\n  upgrade: {chartNameChangeStrategy: InPlaceUpdate}";
     for (old, new, status, text) in [
         ("wiki}}", "docs}}", 1, "the name of its chart changes"),
-        ("wiki}}", in_place, 0, "may merge"),
+        ("wiki}}", in_place, 1, "another chart may not take over"),
         (
             "  values",
             "  storageNamespace: flux-system\n  values",
@@ -277,7 +277,7 @@ fn the_deployers_in_plain_templates_are_read_without_helm() {
         (TEMPLATE, "name: data", "name: store", 1, "first, then the move"),
         (VALUES, "true", "false", 1, "PersistentVolumeClaim shop/uploads"),
         (VALUES, "shop", "store", 1, "PersistentVolumeClaim shop/uploads"),
-        (TEMPLATE, "literal", "other", 0, "k8s/cluster/templates/data.yaml:9"),
+        (TEMPLATE, "literal", "other", 1, "k8s/cluster/templates/data.yaml:9"),
     ] {
         let shell = app_of_apps();
         shell.edit(file, old, new);
@@ -289,7 +289,7 @@ fn the_deployers_in_plain_templates_are_read_without_helm() {
 fn a_template_that_needs_helm_in_one_revision_is_not_compared() {
     let shell = app_of_apps();
     shell.edit(TEMPLATE, "| quote", "| upper");
-    assert_in_every_mode(&shell, 0, "not compared: k8s/cluster/templates/data.yaml");
+    assert_in_every_mode(&shell, 1, "not compared: k8s/cluster/templates/data.yaml");
 }
 
 #[test]
@@ -304,8 +304,10 @@ fn the_data_in_a_plain_template_is_compared_without_helm() {
         &format!("{{{{- if .Values.keep }}}}\n{CLAIM}{{{{- end }}}}\n"),
     );
     assert_in_every_mode(&shell, 1, "PersistentVolumeClaim shop/uploads");
+    // A release may still turn the condition off.
     shell.write(VALUES, "keep: true\n");
-    assert_in_every_mode(&shell, 0, "may merge");
+    gate(&shell, "").exits(1).lacks("shop/uploads");
+    gate(&shell, "--accept-unrated claim.yaml").exits(0);
 }
 
 #[test]
@@ -331,8 +333,8 @@ spec:
             1,
             r#"the PVC `{{ include "shop.fullname" . }}-data`"#,
         ),
-        (r#"default "fast""#, "upper", 0, "not compared"),
-        ("nindent 4", "nindent 6", 0, "not compared"),
+        (r#"default "fast""#, "upper", 1, "needs review"),
+        (r#"" . | nindent 4"#, r#"" . | nindent 6"#, 0, "not compared"),
     ] {
         let shell = committed(&[
             ("k8s/cluster/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n"),

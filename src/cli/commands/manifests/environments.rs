@@ -80,8 +80,8 @@ pub(super) struct GroupedManifests {
     moved: BTreeMap<(Rc<ManifestRoot>, ObjectId), EnvironmentKey>,
     /// The objects of each side that another definition in their environment hides.
     pub hidden: [Vec<PlacedManifest>; 2],
-    /// The changed files that give or take a namespace, where the other side does not show one.
-    pub assumed_namespaces: BTreeSet<PathBuf>,
+    /// The changed files that give or take a namespace, where the other side does not show one, with its objects.
+    pub assumed_namespaces: BTreeMap<PathBuf, Vec<ObjectId>>,
 }
 
 /// Several applications of one cluster often bring the same object of these kinds.
@@ -199,9 +199,12 @@ impl GroupedManifests {
                     let Some(namesake) = candidates.min_by_key(|other| other.file != placed.file) else {
                         continue;
                     };
-                    if namesake.id.namespace != "default" {
+                    let changed_file = namesake.changed_file.or(placed.changed_file.clone());
+                    if let Some(file) = changed_file.filter(|_| namesake.id.namespace != "default") {
                         self.assumed_namespaces
-                            .extend(namesake.changed_file.or(placed.changed_file.clone()));
+                            .entry(file)
+                            .or_default()
+                            .push(namesake.id.clone());
                     }
                     sides[side].remove(&placed.id);
                     placed.set_metadata("namespace", &namesake.id.namespace);

@@ -2,17 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 
 use super::config_files::compare_config_files;
 use super::entries::DeployedSide;
 use super::environments::GroupedManifests;
 use super::files::{ChangedFiles, file_name};
 use super::objects::PlacedManifest;
+use super::reach::{EditReach, FileReach};
 use super::removals::RemovalDoubts;
 use super::unevaluated::{GapWording, UnevaluatedPart, UnevaluatedParts, UnevaluatedReason};
 use super::unread_files::{describe_file, digest_content};
-use crate::diff::handwritten::sides::{ConfigFile, UncomparedFile};
+use crate::diff::handwritten::sides::{ChartTexts, ConfigFile, EditScope, EditTarget, UncomparedEdit, UncomparedFile};
+use crate::document::text::decode_any;
 use crate::manifest_build::listing::is_chart_part;
+use crate::manifest_build::repository::directory_of;
 use crate::manifest_build::survey::EntryOrigin;
 use crate::manifest_build::unapplied::{UnappliedReason, digest_of};
 
@@ -23,14 +27,18 @@ pub(super) struct ChangeGaps<'a> {
     runs_programs: bool,
     /// The first gap of each file.
     gaps: BTreeMap<PathBuf, GapWording>,
+    file_reach: FileReach<'a>,
+    /// What the edits of each file can reach, by all of its gaps.
+    reach: BTreeMap<PathBuf, Vec<EditReach>>,
     pub broken: BTreeSet<String>,
 }
 
 impl<'a> ChangeGaps<'a> {
-    pub(super) const fn new(
+    pub(super) fn new(
         files: &'a ChangedFiles<'a>,
         sides: [&'a DeployedSide; 2],
         unevaluated: &'a [UnevaluatedParts; 2],
+        old_objects: &[PlacedManifest],
         runs_programs: bool,
     ) -> Self {
         Self {
@@ -39,12 +47,18 @@ impl<'a> ChangeGaps<'a> {
             unevaluated,
             runs_programs,
             gaps: BTreeMap::new(),
+            file_reach: FileReach::new(files, sides, old_objects),
+            reach: BTreeMap::new(),
             broken: BTreeSet::new(),
         }
     }
 
     fn add(&mut self, file: &Path, wording: GapWording) {
         self.gaps.entry(file.to_path_buf()).or_insert(wording);
+    }
+
+    fn add_reach(&mut self, file: &Path, reach: impl IntoIterator<Item = EditReach>) {
+        self.reach.entry(file.to_path_buf()).or_default().extend(reach);
     }
 
     /// Finds the files that were readable, and no longer are.
@@ -140,6 +154,48 @@ impl<'a> ChangeGaps<'a> {
         compared.into_values().collect()
     }
 
+    /// Finds what the unbuilt and the unread files can reach. Charts account for their `values_files`.
+    pub(super) fn add_reach_of_files(&mut self, values_files: &BTreeSet<String>) {
+        for path in Vec::from_iter(self.gaps.keys().cloned()) {
+            if !values_files.contains(&self.files.names.show(&path)) {
+                let reach = self.file_reach.find(&path);
+                self.add_reach(&path, reach);
+            }
+        }
+    }
+
+    /// Adds the releases whose values were not compared, because a changed file of them is no YAML map.
+    pub(super) fn add_reach_of_invalid_values(&mut self, old_objects: &[PlacedManifest]) {
+        let changed = BTreeMap::from_iter(self.files.changed().map(|path| (self.files.names.show(path), path)));
+        for placed in old_objects {
+            let invalid = placed.object.charts.iter().flat_map(|chart| &chart.invalid_files);
+            for path in invalid.filter_map(|name| changed.get(name)) {
+                let release = EditTarget::Unknown("the data of the release that takes these values");
+                self.add_reach(path, [(EditScope::DataSettings, release)]);
+            }
+        }
+    }
+
+    /// Reads the local charts of the releases that have a changed file, by the name of their Chart.yaml.
+    pub(super) fn read_local_charts(&mut self, old_objects: &[PlacedManifest]) -> BTreeMap<String, Rc<ChartTexts>> {
+        let files = self.files;
+        let changed = BTreeSet::from_iter(files.changed().map(|path| files.names.show(path)));
+        let mut wanted = BTreeSet::new();
+        for chart in old_objects.iter().flat_map(|placed| &placed.object.charts) {
+            if let Some(package) = chart.packages.first().filter(|package| package.is_local)
+                && chart.files.iter().any(|file| changed.contains(file))
+            {
+                wanted.insert((package.locate)(&[]).file);
+            }
+        }
+
+        let descriptions = files.known.iter().filter(|path| path.ends_with("Chart.yaml"));
+        let named = descriptions.map(|path| (files.names.show(path), directory_of(path)));
+        let used = named.filter(|(name, _)| wanted.contains(name));
+        used.map(|(name, chart)| (name, self.file_reach.read_chart(chart)))
+            .collect()
+    }
+
     /// Somebody may apply such a manifest by hand. Its deletion has no effect, because nothing prunes its objects.
     fn describe_unlisted(&self, side: &DeployedSide, path: &Path) -> Option<GapWording> {
         let is_compared = self.sides.iter().any(|side| side.survey.deployed.contains(path));
@@ -160,6 +216,7 @@ impl<'a> ChangeGaps<'a> {
                 let cause = "the revisions of a submodule are not compared";
                 let next_step = "compare them inside the submodule, or leave it out with `--exclude`";
                 self.add(path, GapWording::new(cause, next_step));
+                self.add_reach(path, [(EditScope::Effect(1), self.file_reach.find_in_submodule(path))]);
             }
         }
     }
@@ -215,16 +272,38 @@ impl<'a> ChangeGaps<'a> {
                 };
                 if let Some(file) = part.changed_file.as_ref().filter(|_| !is_covered) {
                     self.add(file, part.reason.describe(self.runs_programs));
+                    self.add_reach_of_part(file, part);
                 }
             }
         }
-        for file in &grouped.assumed_namespaces {
+        for (file, ids) in &grouped.assumed_namespaces {
             let cause = "only one side shows an object's namespace, which is assumed to stay the same";
             self.add(
                 file,
                 GapWording::new(cause, "check the namespace of the deployed object"),
             );
+            let objects = EditTarget::Objects(ids.clone());
+            self.add_reach(file, [(EditScope::Below("namespace targetNamespace"), objects)]);
         }
+    }
+
+    fn add_reach_of_part(&mut self, file: &Path, part: &UnevaluatedPart) {
+        let mut reach = part.reach.targets.clone();
+        reach.push((
+            EditScope::Generators,
+            self.file_reach.select_below(&part.reach.directories),
+        ));
+        // Only an address that the file had before can have deployed something.
+        let before = self.sides[0].repository.peek_text(&part.file).unwrap_or_default();
+        let is_added = |target: &EditTarget| match target {
+            EditTarget::Remote(address) if part.reason == UnevaluatedReason::Unapplied(UnappliedReason::Remote) => {
+                !before.contains(address)
+            }
+            EditTarget::Remote(_) => !self.sides[0].repository.is_file(file),
+            _ => false,
+        };
+        reach.retain(|(_, target)| !is_added(target));
+        self.add_reach(file, reach);
     }
 
     /// Leaves out the parts of the files that the other side has under another name.
@@ -256,9 +335,30 @@ impl<'a> ChangeGaps<'a> {
                     file,
                     GapWording::new(cause, "check that the objects are still deployed"),
                 );
+                let line = (placed.object.locate)(&[]).line;
+                let scope = EditScope::Effect(if file == placed.file { line } else { 1 });
+                self.add_reach(file, [(scope, EditTarget::Departed(Box::new(placed.object.clone())))]);
             }
             doubt.is_some() || !self.broken.is_empty()
         });
+    }
+
+    pub(super) fn take_edits(&mut self) -> Vec<UncomparedEdit> {
+        let mut edits = Vec::new();
+        for (path, reach) in std::mem::take(&mut self.reach)
+            .into_iter()
+            .filter(|(_, it)| !it.is_empty())
+        {
+            let read = |side: &DeployedSide| decode_any(&side.repository.peek_bytes(&path)?);
+            let texts = Rc::new(self.sides.map(read));
+            edits.extend(reach.into_iter().map(|(scope, target)| UncomparedEdit {
+                file: self.files.names.show(&path),
+                texts: Rc::clone(&texts),
+                scope,
+                target,
+            }));
+        }
+        edits
     }
 
     /// Lists each file once. The gap of a chart replaces any other, and says why Helm did not render the chart.

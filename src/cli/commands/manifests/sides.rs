@@ -3,6 +3,7 @@
 //! 1. `entries` reads what each revision deploys. After `failures`, it reads them again with equal means.
 //! 2. `objects` adds the values of charts, and `environments` pairs the two sides.
 //! 3. `gaps` accounts for everything else that has changed: the `unevaluated` parts, and the `removals` in doubt.
+//!    `reach` says what each of those edits can have an effect on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -98,12 +99,16 @@ fn pair_sides(
     let charts = objects.iter().flatten().flat_map(|placed| &placed.object.charts);
     let values_files: BTreeSet<String> = charts.flat_map(|chart| chart.files.clone()).collect();
 
-    let mut gaps = ChangeGaps::new(files, sides.each_ref().map(|side| &**side), &unevaluated, runs_programs);
+    let deployed = sides.each_ref().map(|side| &**side);
+    let mut gaps = ChangeGaps::new(files, deployed, &unevaluated, &objects[0], runs_programs);
     gaps.broken.extend(broken_builds);
     gaps.add_broken(&objects);
     gaps.add_unbuilt_files();
     gaps.add_unread_files(&values_files);
     let config_files = gaps.take_config_files();
+    gaps.add_reach_of_files(&values_files);
+    gaps.add_reach_of_invalid_values(&objects[0]);
+    let local_charts = gaps.read_local_charts(&objects[0]);
     let mut grouped = GroupedManifests::new(objects);
     gaps.add_unevaluated(&grouped, &values_files);
     gaps.forget_uncertain_removals(&mut grouped);
@@ -119,6 +124,8 @@ fn pair_sides(
         environments,
         config_files,
         uncompared: gaps.list_with(chart_gaps),
+        uncompared_edits: gaps.take_edits(),
+        local_charts,
         broken: gaps.broken.into_iter().collect(),
         secrets: Vec::new(),
     }

@@ -5,16 +5,22 @@ use std::path::{Path, PathBuf};
 
 use super::entries::DeployedSide;
 use super::files::ChangedFiles;
-use super::objects::{EntryObjects, PlacedManifest, SideObjects};
+use super::objects::{EntryObjects, PlacedManifest, SideObjects, read_scalar};
+use super::reach::{EditReach, list_fixed_directories, select_ids};
 use crate::diagnostics::gap::GapReason;
+use crate::diff::handwritten::sides::{EditScope, EditTarget};
 use crate::document::Node;
 use crate::kubernetes::deployers::DeployerType;
 use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::ObjectTree;
 use crate::manifest_build::deployer::find_target_cluster;
+use crate::manifest_build::listing::{is_chart_part, is_kustomization};
 use crate::manifest_build::survey::{EntryOrigin, SurveyedEntry};
-use crate::manifest_build::unapplied::{UnappliedReason, digest_of, digest_of_tree};
+use crate::manifest_build::unapplied::{UnappliedPart, UnappliedReason, digest_of, digest_of_tree};
 use crate::manifest_build::{BuildGap, BuildOutput};
+
+/// The fields of a Kustomization, apart from `images`, whose effect on custom kinds `configurations` decides.
+const CONFIGURED_FIELDS: &str = "commonLabels configurations labels namePrefix nameSuffix namespace replicas";
 
 /// Why a file was not compared, and how to get it compared.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -75,6 +81,24 @@ pub(super) struct UnevaluatedPart {
     pub file: PathBuf,
     /// The nearest changed file that contains or includes it.
     pub changed_file: Option<PathBuf>,
+    pub reach: PartReach,
+}
+
+/// What a part can have an effect on. It is empty unless a file has changed.
+#[derive(Default)]
+pub(super) struct PartReach {
+    pub targets: Vec<EditReach>,
+    /// The directories for which an ApplicationSet may generate Applications.
+    pub directories: Vec<PathBuf>,
+}
+
+impl PartReach {
+    fn of(scope: EditScope, targets: impl IntoIterator<Item = EditTarget>) -> Self {
+        Self {
+            targets: targets.into_iter().map(|target| (scope, target)).collect(),
+            directories: Vec::new(),
+        }
+    }
 }
 
 impl UnevaluatedPart {
@@ -84,6 +108,7 @@ impl UnevaluatedPart {
             digest: digest_of(placed.object.value.to_string()),
             file: placed.file.clone(),
             changed_file: placed.changed_file.clone(),
+            reach: PartReach::of(EditScope::AllLines, [select_ids([placed])]),
         }
     }
 }
@@ -141,7 +166,8 @@ impl PartCollector<'_> {
         if entry.origin == EntryOrigin::LoneComponent {
             for path in entry.reached.iter().filter(|path| self.files.is_changed(path)) {
                 let digest = digest_of(self.side.repository.peek_bytes(path));
-                self.add(UnevaluatedReason::Component, digest, path, Some(path.clone()));
+                let reach = PartReach::of(EditScope::AllLines, [EditTarget::OwnObjects]);
+                self.add(UnevaluatedReason::Component, digest, path, Some(path.clone()), reach);
             }
             return;
         }
@@ -159,13 +185,106 @@ impl PartCollector<'_> {
         }
     }
 
-    fn add(&mut self, reason: UnevaluatedReason, digest: u64, file: &Path, changed_file: Option<PathBuf>) {
+    fn add(
+        &mut self,
+        reason: UnevaluatedReason,
+        digest: u64,
+        file: &Path,
+        changed_file: Option<PathBuf>,
+        reach: PartReach,
+    ) {
         self.found.parts.push(UnevaluatedPart {
             reason,
             digest,
             file: file.to_path_buf(),
             changed_file,
+            reach,
         });
+    }
+
+    /// The objects that a deployer applies, also through further deployers.
+    fn select_deployed(&self, deployer: &PlacedManifest) -> EditTarget {
+        let is_below = |placed: &&PlacedManifest| {
+            let mut deployers = placed.deployers();
+            deployers.any(|above| ObjectId::in_cluster(&*above.value) == deployer.id)
+        };
+        select_ids(self.objects.placed.iter().filter(is_below).chain([deployer]))
+    }
+
+    fn find_part_reach(&self, output: &BuildOutput, part: &UnappliedPart) -> PartReach {
+        let repository = &self.side.repository;
+        let reached = part.reach.iter().map(|(file, kind)| (repository.path_of(*file), kind));
+        let reached = BTreeSet::from_iter(reached);
+        let is_reached = |placed: &&PlacedManifest| reached.contains(&(placed.file.as_path(), &placed.id.kind));
+        let read = || select_ids(self.objects.placed.iter().filter(is_reached));
+        // A Kustomization may have further edits, which were compared.
+        let in_kustomization = is_kustomization(repository.path_of(part.span.file));
+        let within = |keys| {
+            if in_kustomization {
+                EditScope::Below(keys)
+            } else {
+                EditScope::AllLines
+            }
+        };
+
+        match part.reason {
+            UnappliedReason::Field("configurations") if in_kustomization => {
+                let mut reach = PartReach::of(EditScope::Below(CONFIGURED_FIELDS), [read()]);
+                reach.targets.push((EditScope::StoreImages, read()));
+                reach
+            }
+            // The source of a replacement may be a generated ConfigMap.
+            UnappliedReason::Field("replacements") => PartReach::of(EditScope::AllLines, [read()]),
+            UnappliedReason::Field(key) => {
+                PartReach::of(within(key), [self.list_unread(output), vec![read()]].concat())
+            }
+            UnappliedReason::FieldInput => PartReach::of(within("replacements"), [read()]),
+            UnappliedReason::FieldOfUnread("images") => PartReach::of(EditScope::StoreImages, self.list_unread(output)),
+            UnappliedReason::FieldOfUnread(key) => PartReach::of(within(key), self.list_unread(output)),
+            UnappliedReason::Patch => PartReach::of(EditScope::DataSettings, self.list_unread(output)),
+            UnappliedReason::Remote => PartReach::of(within("bases components resources"), self.read_address(part)),
+            UnappliedReason::Generator => PartReach::of(EditScope::AllLines, [EditTarget::OwnObjects]),
+            // Either the objects were compared, or Kustomize fails and nothing is applied.
+            UnappliedReason::Chart
+            | UnappliedReason::Rejected(_)
+            | UnappliedReason::Missing
+            | UnappliedReason::Unreadable
+            | UnappliedReason::Cycle
+            | UnappliedReason::HashSuffix => PartReach::default(),
+        }
+    }
+
+    fn read_address(&self, part: &UnappliedPart) -> Option<EditTarget> {
+        read_scalar(self.side, part.span).map(EditTarget::Remote)
+    }
+
+    /// The charts and the remote resources of a build, whose objects are unknown.
+    fn list_unread(&self, output: &BuildOutput) -> Vec<EditTarget> {
+        let lists = output.notes.kustomizations.iter();
+        let lists = BTreeSet::from_iter(lists.map(|applied| self.side.repository.path_of(applied.file)));
+        let charts = self.objects.placed.iter();
+        let charts = charts.filter(|placed| !placed.object.charts.is_empty() && lists.contains(&*placed.file));
+
+        let parts = output.notes.unapplied.iter();
+        let remote = parts.filter(|part| part.reason == UnappliedReason::Remote);
+        let mut targets = Vec::from_iter(remote.filter_map(|part| self.read_address(part)));
+        targets.push(select_ids(charts));
+        targets
+    }
+
+    fn find_gap_reach(&self, gap: &BuildGap, deployer: &PlacedManifest) -> PartReach {
+        let value = &*deployer.object.value;
+        match gap.reason {
+            GapReason::Generator => PartReach {
+                directories: list_fixed_directories(self.files.top, &value["spec"]),
+                ..PartReach::of(EditScope::Generators, [self.select_deployed(deployer)])
+            },
+            // The edit may act in a branch of the chart that hagen has not taken.
+            GapReason::Value if !gap.is_placeholder => {
+                PartReach::of(EditScope::DataSettings, [self.select_deployed(deployer)])
+            }
+            _ => PartReach::default(),
+        }
     }
 
     fn add_output(&mut self, output: &BuildOutput) {
@@ -175,12 +294,17 @@ impl PartCollector<'_> {
         for part in parts.filter(|part| part.reason != UnappliedReason::Chart) {
             let file = repository.path_of(part.span.file);
             let changed_file = self.objects.find_change(self.files, self.side, output, file);
-            self.add(
-                UnevaluatedReason::Unapplied(part.reason),
-                part.digest,
-                file,
-                changed_file,
-            );
+            let reach = changed_file.as_ref().map(|_| self.find_part_reach(output, part));
+            let reason = UnevaluatedReason::Unapplied(part.reason);
+            self.add(reason, part.digest, file, changed_file, reach.unwrap_or_default());
+        }
+        if output.has_unknown_condition {
+            let inputs = output.inputs.iter().map(|file| repository.path_of(*file));
+            for path in inputs.filter(|path| self.files.is_changed(path) && is_chart_part(repository, path)) {
+                let cause = "an unknown value may decide which parts of the chart are rendered";
+                let wording = GapWording::new(cause, GapReason::Value.next_step());
+                self.found.unbuilt.insert(path.to_path_buf(), wording);
+            }
         }
         if output.notes.unread_sources > 0 {
             let deployer = self.objects.find_deployer(output.owner.as_ref());
@@ -229,11 +353,16 @@ impl PartCollector<'_> {
         if self.runs_programs || !needs_program {
             let changed_file = self.files.if_changed(file);
             let changed_file = changed_file.or_else(|| deployer?.changed_file.clone());
+            let reach = deployer
+                .filter(|_| changed_file.is_some())
+                .map(|it| self.find_gap_reach(gap, it));
+            let reason = UnevaluatedReason::Gap(wording);
             self.add(
-                UnevaluatedReason::Gap(wording),
+                reason,
                 self.digest_gap(gap),
                 file,
                 changed_file,
+                reach.unwrap_or_default(),
             );
         }
     }
@@ -260,11 +389,14 @@ impl PartCollector<'_> {
         );
         if syncs_path && let Some(cluster) = find_target_cluster(value) {
             let changed_file = placed.changed_file.clone();
+            let deployed = changed_file.as_ref().map(|_| self.select_deployed(placed));
+            let reach = PartReach::of(EditScope::Below("destination kubeConfig"), deployed);
             self.add(
                 UnevaluatedReason::Destination,
                 digest_of(cluster),
                 &placed.file,
                 changed_file,
+                reach,
             );
         }
     }

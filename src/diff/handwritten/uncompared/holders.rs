@@ -1,0 +1,213 @@
+//! Finds an object that holds or protects data among the things that an edit can reach.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use super::sketch::{SketchedObject, sketch_objects};
+use crate::diff::handwritten::chart_data::{ChartData, chart_engine};
+use crate::diff::handwritten::environment::IndexedEnvironment;
+use crate::diff::handwritten::index::object_name;
+use crate::diff::handwritten::locate::find_span;
+use crate::diff::handwritten::pods::read_pod;
+use crate::diff::handwritten::releases::takes_backups;
+use crate::diff::handwritten::sides::{ChartTexts, ManifestEnvironment, ManifestObject, UnrenderedChart};
+use crate::diff::handwritten::stakes::{DataStake, ObjectStakes};
+use crate::diff::{ManifestLine, Step};
+use crate::document::{Node, Source, plain, yaml};
+use crate::knowledge::keys::has_word;
+use crate::kubernetes::backup_clues::BackupClues;
+use crate::kubernetes::deployers::DeployerType;
+use crate::kubernetes::id::ObjectId;
+use crate::kubernetes::tree::ObjectTree;
+
+/// An action with one of these words may print a volume.
+const VOLUME_WORDS: &str = "claim mounts persistence persistent pvc storage volume volumes";
+/// The address of a program with one of these words stands for the volumes of other applications.
+const STORAGE_WORDS: &str = "ceph cnpg longhorn minio openebs pg rook velero";
+
+#[derive(Clone)]
+pub(super) struct DataHolder {
+    /// A phrase for the report.
+    pub name: String,
+    pub stake: DataStake,
+}
+
+impl DataHolder {
+    /// Nothing is known about it, so the strictest rules apply.
+    pub(super) fn unknown(phrase: &str) -> Self {
+        Self {
+            name: phrase.to_owned(),
+            stake: DataStake::Datastore,
+        }
+    }
+}
+
+fn find_stake(environment: &IndexedEnvironment<'_>, object: &ManifestObject) -> Option<DataStake> {
+    let own = ObjectStakes::find(environment, object, object).and_then(|stakes| stakes.overall());
+    own.or_else(|| object.charts.iter().find_map(find_chart_stake))
+}
+
+fn find_chart_stake(chart: &UnrenderedChart) -> Option<DataStake> {
+    let data = ChartData::read(chart);
+    let has_data = !data.volumes.is_empty() || data.default_databases().next().is_some();
+    let of_backups = || takes_backups(chart).then_some(DataStake::Backup);
+    has_data.then_some(DataStake::Volume).or_else(of_backups)
+}
+
+/// The stake of each object, if no other objects exist.
+fn find_stakes(objects: Vec<ManifestObject>) -> Vec<Option<DataStake>> {
+    let sides = ManifestEnvironment {
+        new: objects.clone(),
+        old: objects,
+        ..ManifestEnvironment::default()
+    };
+    let environment = IndexedEnvironment::new(&sides);
+    Vec::from_iter(sides.old.iter().map(|object| find_stake(&environment, object)))
+}
+
+pub(super) fn find_in_object(object: &ManifestObject) -> Option<DataHolder> {
+    let stake = find_stakes(vec![object.clone()]).pop()??;
+    let name = format!("`{}`", object_name(&object.value));
+    Some(DataHolder { name, stake })
+}
+
+/// The objects of some templates that hold or protect data.
+pub(super) fn list_sketched_holders<'a>(
+    templates: impl Iterator<Item = &'a str>,
+) -> Vec<(SketchedObject<'a>, DataStake)> {
+    let sketches = Vec::from_iter(templates.flat_map(sketch_objects));
+    let stakes = find_stakes(sketches.iter().map(|it| it.object.clone()).collect());
+    let pairs = sketches.into_iter().zip(stakes);
+    Vec::from_iter(pairs.filter_map(|(sketch, stake)| Some((sketch, stake?))))
+}
+
+/// Of several holders, a datastore has the strictest rules.
+fn choose_holder(holders: impl Iterator<Item = DataHolder>) -> Option<DataHolder> {
+    holders.min_by_key(|holder| holder.stake != DataStake::Datastore)
+}
+
+fn describe_sketches(holders: &[(SketchedObject<'_>, DataStake)]) -> Option<DataHolder> {
+    choose_holder(holders.iter().map(|(sketch, stake)| DataHolder {
+        name: format!("the {} that it defines", sketch.object.value.text("kind")),
+        stake: *stake,
+    }))
+}
+
+pub(super) fn find_in_texts<'a>(texts: impl IntoIterator<Item = &'a str>) -> Option<DataHolder> {
+    describe_sketches(&list_sketched_holders(texts.into_iter()))
+}
+
+pub(super) fn find_at_address(address: &str) -> Option<DataHolder> {
+    let mut clues = BackupClues::default();
+    clues.add_text(address);
+    let names_engine = address.split(['/', '?', '.']).any(|part| chart_engine(part).is_some());
+    let names_data = names_engine || clues.engines().next().is_some() || has_word(address, STORAGE_WORDS);
+    (names_data || clues.names_backup()).then(|| DataHolder::unknown("the data behind a remote resource"))
+}
+
+/// A chart of which one file has all values. Its lines have no file.
+pub(super) fn read_values(name: &str, text: &str) -> UnrenderedChart {
+    let source = Source::new("", text);
+    let documents = yaml::parse_foreign(&source, 0).documents;
+    let root = documents.into_iter().find(Node::is_set);
+    let root = root.unwrap_or_else(|| Node::null().clone());
+    let values = Rc::new(plain::json(&root));
+    let locate = move |steps: &[Step]| ManifestLine {
+        file: String::new(),
+        line: source.position(find_span(&root, steps).start).line,
+    };
+    UnrenderedChart {
+        name: name.to_owned(),
+        packages: Vec::new(),
+        release: String::new(),
+        values,
+        locate: Rc::new(locate),
+        files: Vec::new(),
+        invalid_files: Vec::new(),
+    }
+}
+
+/// Whether a template may add to the data of its chart, although its own objects show none.
+fn may_reach_chart(template: &str) -> bool {
+    let sketches = sketch_objects(template);
+    let may_hide_data = |sketch: &SketchedObject<'_>| {
+        let value = &*sketch.object.value;
+        let lacks_containers = read_pod(value).is_some_and(|pod| pod.spec["containers"][0].is_null());
+        // Two templates may spell the name of a ConfigMap differently, so its readers are not known.
+        value["kind"] == "ConfigMap" || lacks_containers || has_word(&sketch.omitted, VOLUME_WORDS)
+    };
+    sketches.is_empty() || has_word(template, "define") || sketches.iter().any(may_hide_data)
+}
+
+pub(super) struct HolderSearch<'a> {
+    environments: &'a [IndexedEnvironment<'a>],
+    /// The data of each chart, by the address of its texts. A new version may change all of its files.
+    charts: BTreeMap<*const ChartTexts, Option<DataHolder>>,
+}
+
+impl<'a> HolderSearch<'a> {
+    pub(super) const fn new(environments: &'a [IndexedEnvironment<'a>]) -> Self {
+        Self {
+            environments,
+            charts: BTreeMap::new(),
+        }
+    }
+
+    /// A new object has no data yet, and a removed one has its own rating.
+    pub(super) fn find_among(&self, ids: &[ObjectId]) -> Option<DataHolder> {
+        let mut holders = Vec::new();
+        for environment in self.environments {
+            for id in ids.iter().filter(|id| environment.new.objects.contains_key(id)) {
+                let stake = environment
+                    .old
+                    .objects
+                    .get(id)
+                    .and_then(|old| find_stake(environment, old));
+                let name = || format!("`{}`", id.shown());
+                holders.extend(stake.map(|stake| DataHolder { name: name(), stake }));
+            }
+        }
+        choose_holder(holders.into_iter())
+    }
+
+    /// `edited` are the two versions of one of the chart's files.
+    pub(super) fn find_in_chart(
+        &mut self,
+        chart: &Rc<ChartTexts>,
+        edited: [&str; 2],
+        is_read: bool,
+    ) -> Option<DataHolder> {
+        let [before, after] = edited;
+        if let Some(own) = find_in_texts([before]) {
+            return Some(own);
+        }
+        if !is_read && let Some(deployed) = self.find_behind_deployers(before) {
+            return Some(deployed);
+        }
+        if !may_reach_chart(before) && (after.is_empty() || !may_reach_chart(after)) {
+            return None;
+        }
+        let of_chart = self.charts.entry(Rc::as_ptr(chart));
+        of_chart.or_insert_with(|| find_in_whole_chart(chart)).clone()
+    }
+
+    /// A template that could not be read may make the deployer of any object in the files.
+    fn find_behind_deployers(&self, template: &str) -> Option<DataHolder> {
+        let mut sketches = sketch_objects(template).into_iter();
+        sketches.find(|sketch| DeployerType::of(&*sketch.object.value).is_some())?;
+        let has_data = |environment: &IndexedEnvironment<'_>| {
+            let mut objects = environment.old.objects.values();
+            objects.any(|object| find_stake(environment, object).is_some())
+        };
+        let holder = DataHolder::unknown("the data that the deployers of a template deploy");
+        self.environments.iter().any(has_data).then_some(holder)
+    }
+}
+
+fn find_in_whole_chart(chart: &ChartTexts) -> Option<DataHolder> {
+    let holders = list_sketched_holders(chart.templates.iter().map(String::as_str));
+    let in_values = || find_chart_stake(&read_values(&chart.name, &chart.default_values));
+    let stake = describe_sketches(&holders).map(|it| it.stake).or_else(in_values)?;
+    let name = format!("the data of the chart `{}`", chart.name);
+    Some(DataHolder { name, stake })
+}
