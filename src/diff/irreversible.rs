@@ -11,9 +11,10 @@ use crate::document::url::UrlParts;
 use crate::knowledge::database_names::database_names;
 use crate::knowledge::engines::KnownEngine;
 use crate::knowledge::hosts::find_hosts;
+use crate::knowledge::image_bases::{describe_other_base, describe_other_postgres_base};
 use crate::knowledge::image_versions::{major_change, tag_numbers};
 use crate::knowledge::keys::{names_location, selects_store};
-use crate::render::{ArtifactKind, ArtifactSet};
+use crate::render::{Artifact, ArtifactKind, ArtifactSet};
 
 /// A larger first number of a tag is a year or counts builds.
 const MAX_MAJOR_VERSION: u32 = 99;
@@ -30,15 +31,9 @@ pub(super) fn rate_lasting_effects(
     differences: &mut [Difference],
 ) {
     let variables = StoreVariables::new(blueprint);
-    let has_alerts = set.values().any(|artifact| {
-        artifact.kind == ArtifactKind::PrometheusRules
-            || artifact.text.contains("\nkind: PrometheusRule\n")
-            || artifact.kind == ArtifactKind::Terraform && artifact.text.contains("\"google_monitoring_alert_policy\"")
-    });
+    let alerts = RenderedAlerts::new(set);
     for difference in differences {
-        if !has_alerts && are_rendered && difference.what == ChangeKind::Left && difference.is_alert_rules() {
-            let rating =
-                RiskRating::new(Risk::Outage, NO_ALERT).by("keep `monitoring`, or put other alerts in place first");
+        if let Some(rating) = alerts.rate_removal(difference).filter(|_| are_rendered) {
             difference
                 .changes
                 .iter_mut()
@@ -46,16 +41,52 @@ pub(super) fn rate_lasting_effects(
         }
         variables.rate_other_stores(difference);
         variables.rate_lost_hosts(difference);
-        rate_major_versions(difference);
+        rate_new_images(difference);
     }
 }
 
-/// Another major version is unrated. Accepting it must not hide the outage that any new image of a datastore costs.
-fn rate_major_versions(difference: &mut Difference) {
+/// The forms in which the output has alerts.
+struct RenderedAlerts {
+    has_objects: bool,
+    has_other_form: bool,
+}
+
+impl RenderedAlerts {
+    fn new(set: &ArtifactSet) -> Self {
+        let is_other_form = |artifact: &Artifact| {
+            let is_policy = || artifact.text.contains("\"google_monitoring_alert_policy\"");
+            artifact.kind == ArtifactKind::PrometheusRules || artifact.kind == ArtifactKind::Terraform && is_policy()
+        };
+        Self {
+            has_objects: set
+                .values()
+                .any(|artifact| artifact.text.contains("\nkind: PrometheusRule\n")),
+            has_other_form: set.values().any(is_other_form),
+        }
+    }
+
+    /// Rates alert rules that are no longer rendered, unless others reach Prometheus in the same way.
+    fn rate_removal(&self, difference: &Difference) -> Option<RiskRating> {
+        if self.has_objects || difference.what != ChangeKind::Left || !difference.is_alert_rules() {
+            return None;
+        }
+        if !self.has_other_form {
+            let how = "keep `monitoring`, or put other alerts in place first";
+            return Some(RiskRating::new(Risk::Outage, NO_ALERT).by(how));
+        }
+        let why = "the alerts are now only in files, and hagen cannot tell whether a Prometheus loads them";
+        (difference.kind.object_kind() == "PrometheusRule").then(|| RiskRating::unrated(why))
+    }
+}
+
+/// Another major version or distribution is unrated. Accepting it must not hide the outage that any new image of a
+/// datastore costs.
+fn rate_new_images(difference: &mut Difference) {
     let mut restart = None;
     let changes = difference.changes.iter_mut();
     for change in changes.filter(|change| is_routine(change) && !is_database_tool(change)) {
-        if let Some(rating) = rate_major_version(&difference.kind, change) {
+        let subject = &difference.kind;
+        if let Some(rating) = rate_major_version(subject, change).or_else(|| rate_other_base(subject, change)) {
             let known = std::mem::replace(&mut change.graded, rating);
             if known.risk == Risk::BriefOutage {
                 restart = Some(Change::of_pod_template(known));
@@ -80,6 +111,17 @@ fn rate_major_version(subject: &SubjectKind, change: &Change) -> Option<RiskRati
     Some(RiskRating::unrated(format!(
         "the image goes from major version {versions}; {doubt}"
     )))
+}
+
+/// Patroni's image is self-built, so only the name of its container shows that it runs PostgreSQL.
+fn rate_other_base(subject: &SubjectKind, change: &Change) -> Option<RiskRating> {
+    let (before, after) = changed_images(change).filter(|_| subject.object_kind() == "StatefulSet")?;
+    let why = if change.at.ends_with(".containers[patroni].image") {
+        describe_other_base(before, after)
+    } else {
+        describe_other_postgres_base(before, after)
+    };
+    why.map(RiskRating::unrated)
 }
 
 /// The deployed and the rendered image, if a change is one of an image.

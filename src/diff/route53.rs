@@ -263,7 +263,13 @@ fn compare_records(
             )
         };
         let Some((found, fate)) = by_key.get(known) else {
-            let rating = dns::new_record(is_answered(&names, known, inventory.evidence.file));
+            // A foreign record of the name stops apply.sh, whatever it answers.
+            let siblings = by_key
+                .iter()
+                .filter(|((name, kind, _), (_, fate))| *name == known.0 && *kind == known.1 && fate.is_own());
+            let siblings = Vec::from_iter(siblings.map(|(_, (record, _))| form.of_record(record)));
+            let rating = dns::rate_unnoticed_record(&form.of_record(&wanted.value), &siblings)
+                .unwrap_or_else(|| dns::new_record(is_answered(&names, known, inventory.evidence.file)));
             let change = build_change(
                 String::new(),
                 ChangeKind::Missing,

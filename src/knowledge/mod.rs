@@ -13,6 +13,7 @@ pub(crate) mod endpoints;
 pub(crate) mod engines;
 pub(crate) mod hosts;
 pub(crate) mod image;
+pub(crate) mod image_bases;
 pub(crate) mod image_versions;
 pub(crate) mod keys;
 pub(crate) mod migration_sources;

@@ -139,6 +139,16 @@ fn ordinary_edits_pass_the_gate() {
 }
 
 #[test]
+fn a_lock_that_ends_the_pruning_and_a_renewed_manual_script_pass() {
+    let shell = with_tree(HOSTS);
+    let restore = "out/home/redis/queue/restore.sh";
+    shell.write(restore, &(shell.read(restore) + "sync\n"));
+    edit_blueprint(&shell, "region: eu-west-1", "region: eu-west-1, immutable: 25d");
+    assert_rating(&shell, "out", "restore.sh commands metadata");
+    assert_rating(&shell, "out", "backup.sh to.prune reload");
+}
+
+#[test]
 fn the_command_that_fetches_wal_is_added_without_a_restart() {
     let shell = with_tree(HOSTS);
     shell.edit("out/home/patroni/main/pg-1/pgbackrest.conf", "\ncmd=", "\n# cmd=");

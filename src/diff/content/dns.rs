@@ -48,13 +48,55 @@ pub(crate) fn rate_batch(edit: &SettingEdit<'_>, answered: &BTreeSet<String>) ->
             "the records go to another hosted zone, which clients ask only if the domain is delegated to it",
         ),
         ["records", _] if edit.is_removed() => leftover_record(),
-        ["records", _] => new_record(answered.contains(&question(edit.after?)?)),
+        ["records", _] => rate_added_record(edit, answered)?,
         ["records", name, "ResourceRecordSet", field, ..] => {
             let old = &edit.old["records"][*name]["ResourceRecordSet"];
             rate_record_field(old, field, edit.is_added() || edit.is_removed())
         }
         _ => return None,
     })
+}
+
+fn rate_added_record(edit: &SettingEdit<'_>, answered: &BTreeSet<String>) -> Option<RiskRating> {
+    let added = edit.after?;
+    let asked = question(added)?;
+    let old = edit.old["records"]
+        .as_object()
+        .into_iter()
+        .flat_map(|records| records.values());
+    let siblings = old.filter(|change| question(change).as_ref() == Some(&asked));
+    let siblings = Vec::from_iter(siblings.map(|change| change["ResourceRecordSet"].clone()));
+    let unnoticed = rate_unnoticed_record(&added["ResourceRecordSet"], &siblings);
+    Some(unnoticed.unwrap_or_else(|| new_record(answered.contains(&asked))))
+}
+
+/// Rates a new record set that gives no client another answer. `siblings` are the old sets of its name and type.
+pub(crate) fn rate_unnoticed_record(record: &Value, siblings: &[Value]) -> Option<RiskRating> {
+    let is_idle = record["Weight"] == 0 && siblings.iter().any(|other| other["Weight"].as_u64() > Some(0));
+    if is_idle {
+        let why = "the record has the weight 0, so it gets no client while another record is healthy";
+        return Some(RiskRating::new(Risk::Reload, why));
+    }
+    let why = "the record leads where its clients already go";
+    repeats_wider_locations(record, siblings).then(|| RiskRating::new(Risk::Reload, why))
+}
+
+/// Whether a geolocation record has the answer of every record that may have served its clients until now.
+fn repeats_wider_locations(record: &Value, siblings: &[Value]) -> bool {
+    let location = &record["GeoLocation"];
+    let is_default = |other: &Value| other["GeoLocation"]["CountryCode"] == "*";
+    // hagen does not know the continent of a country, so any continent may contain it.
+    let may_contain = |other: &&Value| {
+        let wider = &other["GeoLocation"];
+        let is_own_country = wider["CountryCode"] == location["CountryCode"] && wider["SubdivisionCode"].is_null();
+        let contains_country = wider["ContinentCode"].is_string() || is_own_country;
+        is_default(other) || location["CountryCode"].is_string() && contains_country
+    };
+    let has_same_answer = |other: &Value| {
+        let fields = ["AliasTarget", "ResourceRecords", "HealthCheckId"];
+        fields.iter().all(|field| other[field] == record[field])
+    };
+    location.is_object() && siblings.iter().any(is_default) && siblings.iter().filter(may_contain).all(has_same_answer)
 }
 
 /// `zone.json`, with its hosts by name.

@@ -4,6 +4,7 @@ mod ansible;
 pub(super) mod dns;
 mod etcd;
 mod format;
+mod kustomization;
 pub(super) mod parameters;
 pub(super) mod patroni;
 mod pgbackrest;
@@ -74,7 +75,9 @@ pub(super) fn compare_file(format: FileFormat, before: &str, after: &str, trees:
         FileFormat::Workflow => by_setting(syntax::parse_yaml, &units::rate_workflow),
         FileFormat::Sysctl => by_setting(syntax::parse_ini, &|_| None),
         FileFormat::Ansible => by_setting(ansible::parse_file, &ansible::rate_setting),
-        FileFormat::Kustomization => by_setting(syntax::parse_yaml, &|edit| trees.rate_kustomization(edit)),
+        FileFormat::Kustomization => by_setting(kustomization::parse_file, &|edit| {
+            kustomization::rate_context(edit).or_else(|| trees.rate_kustomization(edit))
+        }),
         FileFormat::DnsBatch => by_setting(dns::parse_batch, &|edit| dns::rate_batch(edit, trees.answered())),
         FileFormat::DnsZone => by_setting(dns::parse_zone_file, &|edit| Some(dns::rate_zone_file(edit))),
         FileFormat::HealthCheck => by_setting(syntax::parse_json, &dns::rate_check),

@@ -36,7 +36,11 @@ const TUNING: &str = "authentication_timeout auto_explain.* autovacuum_* backend
                       password_encryption pg_stat_statements.* pgaudit.* plan_cache_mode random_page_cost \
                       seq_page_cost statement_timeout tcp_* temp_buffers temp_file_limit timezone track_* \
                       transaction_timeout vacuum_* wal_compression wal_keep_size wal_receiver_timeout \
-                      wal_sender_timeout wal_writer_* work_mem";
+                      wal_sender_timeout wal_writer_* work_mem application_name extra_float_digits hnsw.* ivfflat.* \
+                      max_pred_locks_per_page max_pred_locks_per_relation recovery_prefetch \
+                      recursive_worktable_factor stats_fetch_consistency synchronize_seqscans syslog_* \
+                      update_process_title wal_init_zero wal_receiver_status_interval wal_recycle \
+                      wal_retrieve_retry_interval wal_skip_threshold";
 
 /// Rates one parameter; `None` is an unset side. `restart` is the rating of a restart under the cluster's manager.
 pub(crate) fn rate_parameter(
@@ -83,6 +87,7 @@ pub(crate) fn rate_parameter(
         | "fsync"
         | "full_page_writes"
         | "synchronous_commit" => reload,
+        "autovacuum" if !after.is_some_and(is_off) => reload,
         crate::blueprint::fence::SITE_PARAMETER => reload,
         _ if is_listed(TUNING, name) => reload,
         _ => RiskRating::unrated("hagen does not know the effect of this PostgreSQL parameter"),

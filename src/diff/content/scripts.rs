@@ -117,13 +117,16 @@ pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
     if old_code == new_code {
         return vec![text_change("", before, after, comments_only())];
     }
+    let new = recognise_script(after);
+    if new.as_ref().is_some_and(|new| new.template == secret_keys::TEMPLATE) {
+        return vec![secret_keys::compare_keys(before, after)];
+    }
+    // The apply does not start such a script, so it does not matter what an earlier hagen wrote in its place.
+    let is_manual = new.as_ref().is_some_and(|new| new.role == ScriptRole::ByHand);
     let known = recognise_script(before)
-        .zip(recognise_script(after))
+        .zip(new)
         .filter(|(old, new)| old.template == new.template);
     let mut changes = match &known {
-        Some((_, new)) if new.template == secret_keys::TEMPLATE => {
-            return vec![secret_keys::compare_keys(before, after)];
-        }
         Some((old, new)) => compare_settings(&old.values, &new.values, &|edit| rate_value(new.role, edit)),
         // Whoever accepts the commands must still see a shorter retention among them.
         None => {
@@ -135,7 +138,8 @@ pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
     changes.iter_mut().for_each(drop_common_values);
     if known.is_none() || changes.is_empty() {
         let why = "the script differs, and one of its two versions does not match this hagen's built-in template";
-        changes.push(text_change("commands", &old_code, &new_code, RiskRating::unrated(why)));
+        let rating = if is_manual { by_hand() } else { RiskRating::unrated(why) };
+        changes.push(text_change("commands", &old_code, &new_code, rating));
     }
     changes.extend(redis_users::compare_rules(before, after));
     changes
@@ -240,7 +244,10 @@ fn rate_backup_value(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             return Some(moved_backups());
         }
     }
-    if is_listed(INCIDENTAL, name) {
+    // The commands that delete old backups come and go with `retention`, which has the rating. They repeat the options.
+    let switches_pruning = edit.old.get("to.prune") != edit.new.get("to.prune");
+    let has_same_items = edit.keeps_items() && added_items(name).is_empty();
+    if is_listed(INCIDENTAL, name) || switches_pruning && (name == "to.prune" || has_same_items) {
         Some(RiskRating::new(Risk::Reload, "the change applies to the next backup"))
     } else if DESTINATIONS.contains(&name) && !edit.keeps_items() {
         Some(moved_backups())

@@ -229,21 +229,9 @@ impl<'w> ObjectDiffer<'w> {
             FieldOwner::Unknown => !self.against.was_scaled && has_path(Some(self.live), &self.steps()),
             FieldOwner::Other(_) | FieldOwner::Nobody => false,
         };
-        let rating = if is_released && live.as_u64() <= Some(1) {
-            RiskRating::new(Risk::Reload, "the autoscaler takes over, starting from one pod")
-        } else if is_released {
-            RiskRating::new(
-                Risk::BriefOutage,
-                "the apply releases ownership of this field, so the API server sets it to 1 until the autoscaler \
-                 raises it again",
-            )
-            .by(
-                "transfer the field first: apply only `spec.replicas`, with its current value, as another field \
-                 manager (Kubernetes, \"Server-Side Apply\", transferring ownership)",
-            )
-        } else {
+        if !is_released {
             return;
-        };
+        }
         let steps = self.steps();
         let change = Change {
             at: format_path(&steps),
@@ -251,7 +239,7 @@ impl<'w> ObjectDiffer<'w> {
             before: Some(live.clone()),
             after: None,
             owner: None,
-            graded: rating,
+            graded: rate_released_replicas(live),
         };
         self.changes.push(FieldChange { steps, change });
     }
@@ -475,6 +463,22 @@ impl<'w> ObjectDiffer<'w> {
             self.changes.push(FieldChange { steps, change });
         }
     }
+}
+
+/// Rates the removal of `spec.replicas` in favour of an autoscaler.
+pub(in crate::diff) fn rate_released_replicas(replicas: &Value) -> RiskRating {
+    if replicas.as_u64() <= Some(1) {
+        return RiskRating::new(Risk::Reload, "the autoscaler takes over, starting from one pod");
+    }
+    RiskRating::new(
+        Risk::BriefOutage,
+        "the apply releases ownership of this field, so the API server sets it to 1 until the autoscaler raises it \
+         again",
+    )
+    .by(
+        "transfer the field first: apply only `spec.replicas`, with its current value, as another field manager \
+         (Kubernetes, \"Server-Side Apply\", transferring ownership)",
+    )
 }
 
 fn has_path(value: Option<&Value>, steps: &[Step]) -> bool {

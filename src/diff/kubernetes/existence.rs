@@ -257,7 +257,7 @@ pub(super) fn rate_takeover(rendered: &Value, old: &Value) -> Option<RiskRating>
 }
 
 /// The workload whose replicas an object decides, if it is an autoscaler.
-pub(super) fn scale_target(object: &Value) -> Option<Id> {
+pub(in crate::diff) fn scale_target(object: &Value) -> Option<Id> {
     let target = &object["spec"]["scaleTargetRef"];
     matches!(string_at(object, "/kind"), "HorizontalPodAutoscaler" | "ScaledObject").then(|| Id {
         group: string_at(target, "/apiVersion")

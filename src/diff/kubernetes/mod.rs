@@ -38,10 +38,11 @@ use crate::state::{DryRunResults, Dump, ObjectId as Id, Tree};
 
 pub(super) use backups::{read_timing, run_interval};
 pub(super) use cloudnative::archives::ClusterArchive;
-pub(super) use compare::{FieldChange, compare_handwritten};
+pub(super) use cloudnative::rate_other_base;
+pub(super) use compare::{FieldChange, compare_handwritten, rate_released_replicas};
 #[cfg(feature = "live")]
 pub(crate) use equal::scalars_equal;
-pub(super) use existence::{pruned_by, rate_creation};
+pub(super) use existence::{pruned_by, rate_creation, scale_target};
 pub(super) use keys::item_key;
 use lifecycle::Adoption;
 pub(super) use objects::whole_change;

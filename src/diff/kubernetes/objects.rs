@@ -86,6 +86,7 @@ impl RegionSides<'_> {
                 None => {
                     let mut rating = balancers
                         .rate_successor(new)
+                        .or_else(|| redirects::rate_other_manager(new, &shown))
                         .unwrap_or_else(|| existence::rate_creation(new, &shown, settings.former.is_some()));
                     // An unrated doubt must not replace a loss that a rule has found.
                     if let Some(second) = existence::rate_second_cluster(self.blueprint, new, region)

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::containers::rate_template_field;
-use super::subject::{ChangedField, StorePart};
+use super::subject::{ChangedField, StorePart, pod_template};
 use super::workloads::{self, immutable};
 use super::{addresses, backups, balancers, cloudnative, config_maps, exposure, protection};
 use crate::diff::{Risk, RiskRating};
@@ -48,6 +48,10 @@ fn rate_metadata(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRating> 
             Risk::Reload,
             "this label decides what pods may do in the namespace, and which mesh they are in",
         ),
+        ["labels", name] if may_select_for_prometheus(field, name) => RiskRating::unrated(format!(
+            "if Prometheus selects this {} by the label `{name}`, it stops loading it, and its alerts no longer fire",
+            subject.kind
+        )),
         ["annotations", name] if grants_cloud_role(name) => match subject.part {
             Some(_) if !field.is_added() => backups::other_login_rating(),
             None if field.is_replaced() => RiskRating::unrated(
@@ -75,6 +79,26 @@ fn rate_metadata(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRating> 
             .unwrap_or(descriptive),
         _ => descriptive,
     })
+}
+
+/// Whether a rule or a monitor loses a label that Prometheus may look for. Such a label comes from
+/// `platform.monitoring.labels`, so the workloads lack it.
+fn may_select_for_prometheus(field: &ChangedField<'_>, label: &str) -> bool {
+    if field.subject.group != "monitoring.coreos.com" || field.is_added() {
+        return false;
+    }
+    // The labels that kube-prometheus-stack and kube-prometheus select by.
+    if matches!(label, "release" | "prometheus") {
+        return true;
+    }
+    let is_descriptive = ["app.kubernetes.io/", "hagen.dev/"]
+        .iter()
+        .any(|prefix| label.starts_with(prefix));
+    let is_shared = field.region.old.iter().any(|object| {
+        let is_workload = pod_template(object).is_some() || object["kind"] == "Cluster";
+        is_workload && object["metadata"]["labels"][label] == *field.before
+    });
+    !field.subject.is_handwritten && !is_descriptive && !is_shared
 }
 
 /// Rates a field of a kind that neither runs pods nor leads to them.

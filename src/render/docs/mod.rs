@@ -17,7 +17,9 @@ use crate::path;
 /// One kustomization.yaml for each region: everything below `REGION/kubernetes/`.
 pub(crate) fn render_kustomizations(blueprint: &Blueprint, renderer: Renderer<'_>, jobs: &mut Vec<Job>) {
     #[derive(Serialize)]
-    struct KustomizationContext {
+    struct KustomizationContext<'a> {
+        /// No manifest names its cluster, so `diff` reads the context from this file.
+        context: Option<&'a str>,
         resources: Vec<String>,
     }
     for region in &blueprint.regions {
@@ -40,7 +42,10 @@ pub(crate) fn render_kustomizations(blueprint: &Blueprint, renderer: Renderer<'_
                 template: "kubernetes/kustomization.yaml.tera",
                 origins: vec![path!["regions", &region.name]],
             },
-            &KustomizationContext { resources },
+            &KustomizationContext {
+                context: region.spec.kube_context.as_deref(),
+                resources,
+            },
         );
         jobs.extend(docs.done());
     }

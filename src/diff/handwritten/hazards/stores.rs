@@ -2,17 +2,17 @@
 
 use serde_json::Value;
 
-use super::workloads::{rate_fewer_replicas, rate_major_change};
+use super::workloads::{rate_fewer_replicas, rate_server_image};
 use crate::diff::handwritten::fields::ObjectHazard;
 use crate::diff::handwritten::kinds::{field_names, is_cloudnative_cluster, operator_row};
 use crate::diff::handwritten::roles::{DataRole, keeps_data};
 use crate::diff::handwritten::settings::{COUNT_KEYS, PAUSE_KEYS, describe_lost_instances};
 use crate::diff::handwritten::sides::ManifestObject;
 use crate::diff::handwritten::value_paths::{changed_leaves, value_at};
+use crate::diff::kubernetes::rate_other_base;
 use crate::diff::path::map_keys;
 use crate::diff::{Risk, RiskRating};
 use crate::knowledge::catalog::rows::{OperatorRow, RowReplication};
-use crate::knowledge::image_versions::major_change;
 use crate::knowledge::quantities::kubernetes_quantity;
 use crate::kubernetes::deployers::DeployerType;
 use crate::kubernetes::fields::RowFields;
@@ -29,7 +29,7 @@ type StoreFields<'a> = RowFields<'a, Value>;
 pub(super) fn compare_stores(old: &ManifestObject, new: &Value) -> Vec<ObjectHazard> {
     match operator_row(&old.value) {
         Some(row) => compare_by_row(row, &old.value, new),
-        None if is_cloudnative_cluster(&old.value) => Vec::from_iter(find_unseen_version(&old.value, new)),
+        None if is_cloudnative_cluster(&old.value) => Vec::from_iter(compare_cluster_images(&old.value, new)),
         None if drops_database(&old.value, new) => {
             let rating = RiskRating::new(
                 Risk::DataLoss,
@@ -51,9 +51,13 @@ fn drops_database(old: &Value, new: &Value) -> bool {
     new["kind"] == "Database" && is_absent(new) && !is_absent(old)
 }
 
-/// A Cluster without an image runs the one that was the operator's default when the Cluster was created.
-fn find_unseen_version(old: &Value, new: &Value) -> Option<ObjectHazard> {
+fn compare_cluster_images(old: &Value, new: &Value) -> Option<ObjectHazard> {
     const IMAGE_FIELDS: [&str; 2] = ["imageName", "imageCatalogRef"];
+    if let Some(rating) = rate_other_base(old, new) {
+        return Some(ObjectHazard::new(&IMAGE_FIELDS, rating));
+    }
+
+    // A Cluster without an image runs the one that was the operator's default when the Cluster was created.
     let has_image = |cluster: &Value| IMAGE_FIELDS.iter().any(|field| cluster["spec"][field].is_set());
     let why = "one revision leaves the image to the operator, so the major version may change; compare the image with \
                `status.image` of the running Cluster";
@@ -129,11 +133,8 @@ fn server_image(row: &OperatorRow, object: &Value) -> Option<String> {
 }
 
 fn compare_versions(row: &OperatorRow, old: &Value, new: &Value) -> Option<ObjectHazard> {
-    let change = major_change(&server_image(row, old)?, &server_image(row, new)?)?;
-    Some(ObjectHazard::new(
-        &["version", "postgresVersion", "image"],
-        rate_major_change(&change),
-    ))
+    let rating = rate_server_image(&server_image(row, old)?, &server_image(row, new)?)?;
+    Some(ObjectHazard::new(&["version", "postgresVersion", "image"], rating))
 }
 
 fn compare_members(row: &'static OperatorRow, old: &StoreFields<'_>, new: &StoreFields<'_>) -> Option<ObjectHazard> {

@@ -2,9 +2,11 @@
 
 use serde_json::Value;
 
+use crate::diff::handwritten::environment::IndexedEnvironment;
 use crate::diff::handwritten::fields::ObjectHazard;
 use crate::diff::handwritten::pods::{PersistentServer, mounted_claims, read_lasting_pod};
 use crate::diff::{Risk, RiskRating};
+use crate::knowledge::image_bases::describe_other_postgres_base;
 use crate::knowledge::image_versions::{MajorChange, major_change};
 use crate::knowledge::redis_files::find_fork_conflict;
 use crate::kubernetes::tree::ObjectTree;
@@ -55,6 +57,35 @@ fn compare_replicas(old: &Value, new: &Value, runs_store: bool) -> Option<Object
     Some(ObjectHazard::new(&["replicas"], rating))
 }
 
+/// Finds the workload that had its data for itself, and now runs beside a copy that knows nothing of it.
+pub(super) fn find_second_writer(
+    environment: &IndexedEnvironment<'_>,
+    old: &Value,
+    new: &Value,
+) -> Option<ObjectHazard> {
+    let pod =
+        read_lasting_pod(old).filter(|_| old["spec"]["replicas"] == 1 && new["spec"]["replicas"].as_u64() > Some(1))?;
+    let servers = PersistentServer::find_all(&pod);
+    let is_exclusive = |name: &&str| {
+        let claim = environment.new.find_core("PersistentVolumeClaim", pod.namespace, name);
+        claim.is_set()
+            && !claim
+                .at("spec.accessModes")
+                .items()
+                .iter()
+                .any(|mode| mode == "ReadWriteMany")
+    };
+    let why = if pod.kind == "StatefulSet" {
+        let is_database = servers.iter().any(|server| server.engine.is_database);
+        is_database
+            .then_some("the new pods start as separate, empty databases, unless their settings make them replicas")?
+    } else {
+        let has_own_files = !servers.is_empty() || mounted_claims(&pod, true).iter().any(is_exclusive);
+        has_own_files.then_some("a second pod writes to the same files, or waits for their volume")?
+    };
+    Some(ObjectHazard::new(&["replicas"], RiskRating::unrated(why)))
+}
+
 pub(super) fn rate_fewer_replicas(before: u64, after: u64, is_store: bool) -> Option<RiskRating> {
     match after {
         _ if after >= before => None,
@@ -103,7 +134,7 @@ fn compare_images(old: &Value, new: &Value) -> Option<ObjectHazard> {
     let after = new.text("image");
     let rating = match find_fork_conflict(before, after) {
         Some(why) => RiskRating::new(Risk::Outage, why).by("keep the image, or copy the keys into a new datastore"),
-        None => rate_major_change(&major_change(before, after)?),
+        None => rate_server_image(before, after)?,
     };
     Some(ObjectHazard {
         container: Some(new.text("name").to_owned()),
@@ -111,7 +142,15 @@ fn compare_images(old: &Value, new: &Value) -> Option<ObjectHazard> {
     })
 }
 
-pub(super) fn rate_major_change(change: &MajorChange) -> RiskRating {
+/// Rates a new image that cannot use the data of the old image as it is.
+pub(super) fn rate_server_image(before: &str, after: &str) -> Option<RiskRating> {
+    match major_change(before, after) {
+        Some(change) => Some(rate_major_change(&change)),
+        None => describe_other_postgres_base(before, after).map(RiskRating::unrated),
+    }
+}
+
+fn rate_major_change(change: &MajorChange) -> RiskRating {
     let MajorChange { engine, before, after } = change;
     let why = format!(
         "{engine} goes from major version {before} to {after}; the new server refuses the existing data, or converts \

@@ -13,6 +13,7 @@ use super::subject::{ChangedField, is_from_hagen};
 use super::{addresses, backups, containers, protection, workloads};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating, content};
 use crate::knowledge::image::ImageName;
+use crate::knowledge::image_bases::describe_other_base;
 use crate::knowledge::image_versions::postgres_major;
 use crate::kubernetes::tree::{ObjectTree, array_or_empty};
 use archives::{ClusterArchive, keeps_archive, starts_later_generation};
@@ -287,6 +288,30 @@ fn may_lose_extensions(field: &ChangedField<'_>) -> bool {
     is_takeover || !is_plain && old != image_family(field.new)
 }
 
+/// Whether the Cluster was created with the locale C, which PostgreSQL implements without the C library.
+fn has_plain_locale(cluster: &Value) -> bool {
+    let initdb = cluster.at("spec.bootstrap.initdb");
+    let is_plain = |key: &str| matches!(initdb[key].as_str(), None | Some("C" | "POSIX"));
+    // Restored or cloned data has the locale of its source.
+    let is_copy = ["recovery", "pg_basebackup"]
+        .iter()
+        .any(|method| cluster.at("spec.bootstrap")[method].is_set());
+    !is_copy
+        && ["locale", "localeCollate", "localeCType"].into_iter().all(is_plain)
+        && initdb["localeProvider"] != "icu"
+        && initdb["options"].is_null()
+}
+
+/// Rates an image, or a catalog of images, that is built on another distribution.
+pub(in crate::diff) fn rate_other_base(old: &Value, new: &Value) -> Option<RiskRating> {
+    let [before, after] = [old, new].map(|cluster| {
+        let catalog = cluster.at("spec.imageCatalogRef.name").as_str();
+        catalog.or(cluster.at("spec.imageName").as_str())
+    });
+    let why = describe_other_base(before?, after?)?;
+    (!has_plain_locale(old)).then(|| RiskRating::unrated(why))
+}
+
 fn rate_image(field: &ChangedField<'_>) -> RiskRating {
     let Some((old, new)) = major_version(field.old).zip(major_version(field.new)) else {
         return RiskRating::unrated(
@@ -294,6 +319,9 @@ fn rate_image(field: &ChangedField<'_>) -> RiskRating {
              to the image that runs",
         );
     };
+    if let Some(rating) = rate_other_base(field.old, field.new).filter(|_| old == new) {
+        return rating;
+    }
     match new.cmp(&old) {
         Ordering::Less => RiskRating::new(Risk::Recreate, "the operator refuses an earlier major version")
             .by("set the deployed `version` in the blueprint"),

@@ -47,7 +47,7 @@ pub(super) struct StoreDirectory {
 }
 
 /// The name and the engine of the datastore whose instances an object runs.
-fn store_of_instances(object: &Value) -> Option<(&str, EngineHint)> {
+pub(super) fn store_of_instances(object: &Value) -> Option<(&str, EngineHint)> {
     let subject = RiskSubject::of(object);
     match (subject.kind, subject.part) {
         ("Cluster", _) if subject.is_cnpg() => Some((subject.name, EngineHint::Postgres)),
@@ -75,7 +75,7 @@ fn is_foreign_database(object: &Value) -> bool {
     }
 }
 
-fn starts_with_data(object: &Value) -> bool {
+pub(super) fn starts_with_data(object: &Value) -> bool {
     let bootstrap = object.at("spec.bootstrap");
     ["recovery", "pg_basebackup", "initdb.import"]
         .iter()

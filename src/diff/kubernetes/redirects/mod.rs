@@ -6,6 +6,7 @@
 mod destinations;
 mod directory;
 mod evidence;
+mod managers;
 mod migrations;
 mod settings;
 
@@ -26,6 +27,7 @@ use crate::state::ObjectId as Id;
 use destinations::{AddressResolver, DataPlace};
 use directory::StoreDirectory;
 use evidence::{RedirectEvidence, StoreRedirect, WorkloadSides};
+pub(super) use managers::rate_other_manager;
 pub(super) use migrations::ClusterSides;
 use settings::{ConfigObjects, SettingKey, WorkloadSettings};
 
