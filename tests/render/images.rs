@@ -145,6 +145,12 @@ redis: {{cache: {{{server} backup: {{snapshot: '0 * * * *', image: 'example.com/
 fn a_new_cluster_is_current_and_an_existing_cluster_keeps_its_image() {
     let shell = Shell::with_blueprint(include_str!("../../blueprints/minimal.yaml"));
     shell.run("check b.yaml --verbose").exits(0).lacks("K8130");
+    let check_tag = |tag: &str| {
+        let overlay = format!("postgres: {{main: {{image: 'ghcr.io/cloudnative-pg/postgresql:{tag}'}}}}");
+        Shell::with_overlay(&shell.read("b.yaml"), &overlay).run("check b.yaml o.yaml --verbose")
+    };
+    check_tag("17.99-standard-trixie").exits(0).lacks("K8130");
+    check_tag("17-standard-trixie").prints("K8130");
 
     shell.edit("b.yaml", CURRENT, "");
     shell.run("check b.yaml").exits(1).prints(CURRENT);

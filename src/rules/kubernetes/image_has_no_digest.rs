@@ -2,8 +2,8 @@
 //!
 //! # What it finds
 //! A blueprint names an image without its digest. There is one finding for all such images. The rule skips adopted
-//! workloads, which keep the images that they run, and the exact releases that hagen itself chooses. It also reports a
-//! CloudNativePG Cluster that keeps its pods and names neither an image nor a catalog.
+//! workloads, which keep the images that they run, and exact releases of an image that hagen itself advises without a
+//! digest. It also reports a CloudNativePG Cluster that keeps its pods and names neither an image nor a catalog.
 //!
 //! # Why it matters
 //! A tag can move. A rollback, a new node or a rebuilt region may then start another image than the one that was tested.
