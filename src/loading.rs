@@ -76,7 +76,7 @@ fn resource_footprint(loaded: &Loaded) -> Footprint {
 }
 
 /// Adds the problems that the plan, the assessment and the policy show.
-fn add_plan_problems(files: &Files, mut loaded: Loaded) -> Loaded {
+pub(crate) fn add_plan_problems(files: &Files, mut loaded: Loaded) -> Loaded {
     if let Some(blueprint) = &loaded.blueprint {
         loaded.problems.extend(plan::problems(blueprint));
         loaded.problems.extend(admission::check_blocks(blueprint));

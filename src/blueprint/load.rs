@@ -97,6 +97,24 @@ pub struct Loaded {
 }
 
 impl Loaded {
+    /// Loads a tree in which the overlays and the environment are already merged.
+    pub(crate) fn from_merged(document: Document, environment: Option<&str>) -> Self {
+        let (schema_errors, _) = validate::validate(&document.root);
+        let (blueprint, problems) = if schema_errors.is_empty() {
+            deserialize_and_resolve(&document, environment)
+        } else {
+            (None, schema_errors)
+        };
+        Self {
+            environment: environment.map(str::to_owned),
+            document,
+            blueprint,
+            problems,
+            assumed: Vec::new(),
+            draft: DraftChanges::default(),
+        }
+    }
+
     /// Whether a problem keeps the blueprint from being used.
     pub fn is_invalid(&self) -> bool {
         self.blueprint.is_none() || self.problems.iter().any(|p| p.level == Level::Error)

@@ -3,6 +3,7 @@
 mod balancers;
 mod brief;
 mod command;
+mod consequences;
 mod content;
 mod credentials;
 mod datastores;

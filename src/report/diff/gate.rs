@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::{DiffReport, risk_label};
+use super::{DiffReport, EditedField, risk_label};
 use crate::assess::time::Millis;
+use crate::diff::consequences::{Consequence, worst_consequences};
 use crate::diff::regression::{Regression, RegressionKind};
-use crate::diff::{Difference, Risk, RiskRating};
+use crate::diff::{Change, Difference, Risk, SubjectKind};
 use crate::verdict::record::RecordedObjective;
 
 /// The results of the gates other than `--max-risk`. A gate that was not asked for is `None`.
@@ -14,16 +15,61 @@ pub struct GateResults<'a> {
     pub(crate) regressions: Option<&'a [Regression]>,
     /// The reasons why stores are not ready.
     pub(crate) obstacles: Option<&'a [String]>,
+    /// The edits that cause the worst consequence. Empty if they are not known.
+    pub(crate) causes: &'a [EditedField],
 }
 
-impl GateResults<'_> {
+impl<'a> GateResults<'a> {
     /// Without a gate, every difference counts.
     pub(crate) const fn is_gated(&self, report: &DiffReport<'_>) -> bool {
         report.max.is_some() || self.regressions.is_some() || self.obstacles.is_some()
     }
 
+    /// What a reviewer must know, the worst first. Without a gate, that is anything beyond a rolling restart.
+    pub(crate) fn consequences(&self, report: &DiffReport<'a>) -> Vec<Consequence<'a>> {
+        let max = if self.is_gated(report) {
+            report.max
+        } else {
+            Some(Risk::RollingRestart)
+        };
+        worst_consequences(
+            &report.comparison.differences,
+            max,
+            self.regressions.unwrap_or_default(),
+        )
+    }
+
+    /// A sentence for each consequence. The first one begins with the edits behind it, if they are known.
+    fn describe_consequences(&self, report: &DiffReport<'a>) -> Vec<String> {
+        let edits = Vec::from_iter(self.causes.iter().map(EditedField::describe)).join(", and ");
+        let describe = |(position, consequence)| {
+            let has_edits = position == 0 && !edits.is_empty();
+            match consequence {
+                Consequence::Change(difference, change) if has_edits => {
+                    format!("{edits}. {}", describe_change(difference, change, ""))
+                }
+                Consequence::Change(difference, change) => {
+                    describe_change(difference, change, &describe_place(report, difference, change))
+                }
+                Consequence::Regression(it) if has_edits => format!("{edits}, so {}", describe_regression(it, 1)),
+                Consequence::Regression(it) => describe_regression(it, 1),
+            }
+        };
+        self.consequences(report)
+            .into_iter()
+            .enumerate()
+            .map(describe)
+            .collect()
+    }
+
+    /// The line before the text report. Without a gate or a known edit, it would only repeat an entry.
+    pub(crate) fn opening_line(&self, report: &DiffReport<'a>) -> Option<String> {
+        let worst = self.describe_consequences(report).into_iter().next();
+        worst.filter(|_| self.is_gated(report) || !self.causes.is_empty())
+    }
+
     /// The first objection of each kind.
-    pub(crate) fn objections(&self, report: &DiffReport<'_>) -> Vec<String> {
+    pub(crate) fn objections(&self, report: &DiffReport<'a>) -> Vec<String> {
         let comparison = report.comparison;
         let doubts = [
             (!report.unread.is_empty(), "not everything could be compared"),
@@ -34,26 +80,20 @@ impl GateResults<'_> {
             ),
             (!comparison.over_budget.is_empty(), "too many DNS records change"),
         ];
-        let mut all = Vec::from_iter(
-            doubts
-                .iter()
-                .filter(|(applies, _)| *applies)
-                .map(|(_, why)| (*why).to_owned()),
-        );
-        all.extend(
-            self.regressions
-                .and_then(<[_]>::first)
-                .map(|first| describe_regression(first, 1)),
-        );
-        all.extend(describe_excess(report));
+        let mut all = Vec::new();
+        if self.is_gated(report) {
+            all = self.describe_consequences(report);
+        }
+        let doubts = doubts.iter().filter(|(applies, _)| *applies);
+        all.extend(doubts.map(|(_, why)| (*why).to_owned()));
         all.extend(self.obstacles.and_then(<[_]>::first).cloned());
         all
     }
 
     /// `examples/ci/scripts/judge` reads the words before the colon.
-    pub(super) fn headline(&self, report: &DiffReport<'_>) -> Option<String> {
+    pub(super) fn headline(&self, report: &DiffReport<'a>) -> Option<String> {
         if !self.is_gated(report) {
-            return None;
+            return self.describe_consequences(report).into_iter().next();
         }
         let objections = self.objections(report);
         if !objections.is_empty() {
@@ -90,25 +130,32 @@ impl GateResults<'_> {
     }
 }
 
-fn describe_excess(report: &DiffReport<'_>) -> Option<String> {
-    let max = report.max?;
-    let above = report
-        .comparison
-        .differences
-        .iter()
-        .filter(|difference| difference.exceeds(max));
-    let worst = above
-        .rev()
-        .max_by_key(|difference| difference.rated_risk().filter(|risk| *risk > max))?;
-    let rating = worst_rating(worst, max)?;
-    Some(format!("`{}` ({}): {}", worst.subject, risk_label(worst), rating.why))
+/// The words after the subject that say where it comes from, and which of its fields changes.
+fn describe_place(report: &DiffReport<'_>, difference: &Difference, change: &Change) -> String {
+    let mut place = String::new();
+    // A file of Terraform has one origin for the resources of many fields.
+    if !matches!(difference.kind, SubjectKind::Resource(_))
+        && let Some((path, file, line)) = report.locate_origin(difference)
+    {
+        place = format!(" from `{path}` at `{file}:{line}`");
+    }
+    if !change.at.is_empty() {
+        place += &format!(", `{}`", change.at);
+    }
+    place
 }
 
-/// The rating that best explains why a difference is above this risk.
-pub(super) fn worst_rating(difference: &Difference, max: Risk) -> Option<&RiskRating> {
-    let ratings = difference.changes.iter().rev().map(|change| &change.graded);
-    let ratings = ratings.filter(|rating| rating.risk > max && !rating.is_accepted());
-    ratings.max_by_key(|rating| (rating.is_rated(), rating.risk))
+fn describe_change(difference: &Difference, change: &Change, place: &str) -> String {
+    let subject = &difference.subject;
+    let risk = risk_label(difference);
+    let why = &change.graded.why;
+    match &difference.moved_from {
+        // The reason is about the object that is left behind.
+        Some(former) if change.is_leftover() => {
+            format!("`{former}` ({risk}): `{subject}`{place} is a new object that takes nothing over; {why}")
+        }
+        _ => format!("`{subject}`{place} ({risk}): {why}"),
+    }
 }
 
 pub(super) fn first_names(names: &BTreeSet<String>, count: usize) -> String {

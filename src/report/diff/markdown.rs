@@ -1,12 +1,12 @@
 //! A comparison for a pull request: always a table, then details as far as they fit; the highest risk first in both.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::edits::without_repeats;
 use super::groups::{ChangeLayer, GroupingKey, MAX_ROUTINE_LINES, MAX_TIME_ROWS, NAMED, list_subjects, region_list};
 use super::human::{ChangeStyle, write_changes};
 use super::{DiffReport, GateResults, difference_marker, group_by_key, risk_label, times};
+use crate::diff::consequences::sort_worst_first;
 use crate::diff::{Difference, Risk, TimeChange};
 use crate::report::fit;
 use crate::report::markdown::{code_span, escape_html, escape_text};
@@ -27,7 +27,7 @@ pub(crate) fn markdown(report: &DiffReport<'_>, gates: GateResults<'_>, limit: u
         return out;
     }
     let nearest = ChangeLayer::nearest(&all);
-    all.sort_by_key(|difference| Reverse((difference.risk(), difference.rated_risk())));
+    sort_worst_first(&mut all, report.max.unwrap_or(Risk::RollingRestart));
     let groups = group_by_key(&all, |difference| GroupingKey::new(difference, nearest));
     out += &render_table(
         report,

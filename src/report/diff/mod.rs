@@ -1,6 +1,7 @@
 //! Formats a comparison as text, JSON, Markdown or Prometheus metrics.
 
 mod brief;
+mod causes;
 mod edits;
 mod gate;
 mod groups;
@@ -21,6 +22,7 @@ use crate::diff::{ChangeKind, Comparison, Difference, Risk};
 use crate::document::Document;
 
 pub(crate) use brief::brief_text;
+pub(crate) use causes::EditedField;
 pub use gate::GateResults;
 pub use human::human;
 pub use json::{json, schema};

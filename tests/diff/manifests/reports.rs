@@ -94,3 +94,39 @@ fn a_file_that_the_change_breaks_is_an_error() {
         .prints("do not merge: ")
         .prints("k8s/all.yaml");
 }
+
+#[test]
+fn the_first_line_names_the_object_its_field_and_the_line() {
+    let database = "\
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db, namespace: shop}
+spec:
+  template:
+    spec:
+      containers:
+        - name: db
+          image: postgres:16.9-bookworm
+          volumeMounts: [{name: data, mountPath: /var/lib/postgresql/data}]
+  volumeClaimTemplates: [{metadata: {name: data}}]
+";
+    let scaled = "\
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: api, namespace: shop}, spec: {replicas: 12, paused: false}}
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: api, namespace: shop}
+spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: api}, maxReplicas: 40}
+";
+    let shell = committed(&[("k8s/api.yaml", scaled), ("k8s/db.yaml", database)]);
+    shell.edit("k8s/api.yaml", "replicas: 12, ", "");
+    gate(&shell, "")
+        .exits(1)
+        .prints("merge: `Deployment shop/api`, `spec.replicas` at `k8s/api.yaml:1` (brief-outage): the apply releases");
+
+    shell.edit("k8s/db.yaml", "bookworm", "alpine");
+    gate(&shell, "")
+        .exits(1)
+        .prints("merge: `StatefulSet shop/db`, `spec.template.spec.containers[db].image` at `k8s/db.yaml:9` (")
+        .prints("REINDEX");
+}

@@ -3,12 +3,11 @@
 mod formats;
 mod regressions;
 
-use std::cmp::Reverse;
-
-use super::gate::{first_names, worst_rating};
+use super::gate::first_names;
+use crate::diff::consequences::sort_worst_first;
 use crate::diff::handwritten::sides::UncomparedFile;
 use crate::diff::regression::ObjectiveComparison;
-use crate::diff::{ChangeKind, Comparison, Difference, Risk, RiskRating};
+use crate::diff::{ChangeKind, Comparison, Difference, ManifestLine, Risk, RiskRating};
 
 /// A masked comparison of hand-written manifests, with the gates that were asked for.
 pub(crate) struct ManifestReport {
@@ -43,23 +42,29 @@ impl ManifestReport {
         self.max.is_some_and(|max| difference.exceeds(max))
     }
 
-    /// The worst change comes first. A known danger ranks above an unrated change, which only counts as data loss.
     fn rows(&self) -> Vec<&Difference> {
         let mut rows = Vec::from_iter(self.differences());
-        rows.sort_by_key(|difference| {
-            let danger = difference.rated_risk().filter(|risk| *risk > Risk::RollingRestart);
-            Reverse((self.stops(difference), danger, difference.risk()))
-        });
+        sort_worst_first(&mut rows, self.max.unwrap_or(Risk::RollingRestart));
         rows
     }
 
-    /// Quotes the worst change if it is above this risk.
+    /// Quotes the worst change with its object, field and line, if it is above this risk.
     fn quote_worst(&self, max: Risk) -> Option<String> {
-        let mut differences = self.rows().into_iter();
-        let worst = differences.find(|difference| difference.exceeds(max))?;
-        let why = &worst_rating(worst, max)?.why;
-        let place = environment_suffix(worst);
-        Some(format!("`{}`{place} ({}): {why}", worst.subject, describe_risk(worst)))
+        let mut rows = Vec::from_iter(self.differences());
+        sort_worst_first(&mut rows, max);
+        let worst = rows.first()?;
+        let change = worst.worst_change(max)?;
+        let why = &change.graded.why;
+
+        let mut place = format!("`{}`{}", worst.subject, environment_suffix(worst));
+        if !change.at.is_empty() && !why.contains(&format!("`{}", change.at)) {
+            place += &format!(", `{}`", change.at);
+        }
+        let ManifestLine { file, line } = &worst.line;
+        if *line > 0 {
+            place += &format!(" at `{file}:{line}`");
+        }
+        Some(format!("{place} ({}): {why}", describe_risk(worst)))
     }
 
     /// The first objection of each kind.
