@@ -22,7 +22,13 @@ use crate::state;
 /// Loads, renders, verifies, reads what is deployed, compares.
 pub(crate) fn run(args: &Diff, output: &mut Console) -> Result<ExitStatus, Failure> {
     let mut has_metrics = false;
-    let ended = compare_and_report(args, output, &mut has_metrics);
+    let ended = if args.blueprint.files.is_empty() {
+        report_dropped_blueprint(args, output)
+    } else if args.list_environments {
+        list_environments(args, output)
+    } else {
+        compare_and_report(args, output, &mut has_metrics)
+    };
     if !has_metrics {
         live::drop_metrics(args);
     }
@@ -30,12 +36,6 @@ pub(crate) fn run(args: &Diff, output: &mut Console) -> Result<ExitStatus, Failu
 }
 
 fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool) -> Result<ExitStatus, Failure> {
-    if args.blueprint.files.is_empty() {
-        return report_dropped_blueprint(args, output);
-    }
-    if args.list_environments {
-        return list_environments(args, output);
-    }
     if args.against.is_empty() && args.live.is_none() {
         return Err(Failure::new("there is no source to compare the blueprint with").hint(
             "use `--against FILE…` for the output of other programs, a rendered output directory or `git:REVISION`; \
@@ -104,12 +104,8 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         comparison.require_review_of_unread_data();
     }
     // A team that takes its workloads over wants to see first what it can apply at once.
-    if blueprint
-        .spec
-        .services
-        .values()
-        .any(|service| service.adopted.is_some())
-    {
+    let mut services = blueprint.spec.services.values();
+    if services.any(|service| service.adopted.is_some()) {
         comparison.differences.sort_by_key(Difference::risk);
     }
     comparison.accept_unrated(&args.accept_unrated);
