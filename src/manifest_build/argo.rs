@@ -27,7 +27,7 @@ use crate::kubernetes::tree::ObjectTree;
 const SKIP_MARK: &str = "+argocd:skip-file-rendering";
 
 /// `sources` replaces `source`.
-fn list_sources(spec: &Node) -> &[Node] {
+pub(super) fn list_sources(spec: &Node) -> &[Node] {
     let single = ["source", "sourceHydrator.drySource"]
         .into_iter()
         .map(|path| spec.at(path))
@@ -266,42 +266,58 @@ fn translate_helm(
     release.add_options("kube-version", given_text(helm, "kubeVersion"));
     release.add_options("api-versions", given_texts(helm, "apiVersions"));
 
-    let is_optional = is_true(helm, "ignoreMissingValueFiles");
-    for written in given_texts(helm, "valueFiles") {
-        let from_root = written.strip_prefix('/').map(|path| (source, path));
-        let referenced = find_referenced_file(deployer.spec(), written);
-        let (directory, path) = match (
-            referenced.or(release.local_directory().and(from_root)),
-            release.local_directory(),
-        ) {
-            (Some((owner, path)), _) => (context.roots.require(&read_source(owner), &mut context.record)?, path),
-            (None, Some(directory)) => (directory.to_path_buf(), written),
-            (None, None) => {
-                let written = written.to_owned();
-                release.values.push(ValuesLayer::InChart { written, is_optional });
-                continue;
-            }
-        };
-        if path.contains(['*', '$']) {
-            return Err(unsupported(
-                span_at(helm, "valueFiles"),
-                "a pattern or a variable in `valueFiles`",
-            ));
-        }
-        if !(is_optional && context.repository.is_missing(&directory, path)) {
-            release.values.push(ValuesLayer::file(directory, path));
-        }
+    let mut find_root = |owner: &Node| context.roots.require(&read_source(owner), &mut context.record);
+    add_helm_values(&mut release, &deployer.object, source, &mut find_root)?;
+    let is_pattern =
+        |layer: &ValuesLayer| matches!(layer, ValuesLayer::File { written, .. } if written.contains(['*', '$']));
+    if release.values.iter().any(is_pattern) {
+        return Err(unsupported(
+            span_at(helm, "valueFiles"),
+            "a pattern or a variable in `valueFiles`",
+        ));
     }
-    let object = helm.child("valuesObject");
-    release.add_inline_values(if object.is_set() { object } else { helm.child("values") });
-    for parameter in helm.child("parameters").items() {
-        let value = expand_build_variables(parameter.text("value"), &deployer.object, source);
-        add_parameter(&mut release, parameter, value);
+    if is_true(helm, "ignoreMissingValueFiles") {
+        release.values.retain(|layer| match layer {
+            ValuesLayer::File { directory, written } => !context.repository.is_missing(directory, written),
+            ValuesLayer::InChart { .. } | ValuesLayer::Inline(_) => true,
+        });
     }
     Ok(BuildRequest::Chart {
         release,
         post_renderers: Vec::new(),
     })
+}
+
+/// Adds the values of one source of an Application. `find_root` gives the directory at which a source's paths start.
+pub(super) fn add_helm_values(
+    release: &mut ChartRelease,
+    application: &Node,
+    source: &Node,
+    find_root: &mut dyn FnMut(&Node) -> GapResult<PathBuf>,
+) -> GapResult<()> {
+    let helm = source.child("helm");
+    let is_optional = is_true(helm, "ignoreMissingValueFiles");
+    for written in given_texts(helm, "valueFiles") {
+        let from_root = written.strip_prefix('/').map(|path| (source, path));
+        let referenced = find_referenced_file(application.child("spec"), written);
+        let directory = release.local_directory();
+        let layer = match (referenced.or(directory.and(from_root)), directory) {
+            (Some((owner, path)), _) => ValuesLayer::file(find_root(owner)?, path),
+            (None, Some(directory)) => ValuesLayer::file(directory, written),
+            (None, None) => ValuesLayer::InChart {
+                written: written.to_owned(),
+                is_optional,
+            },
+        };
+        release.values.push(layer);
+    }
+    let object = helm.child("valuesObject");
+    release.add_inline_values(if object.is_set() { object } else { helm.child("values") });
+    for parameter in helm.child("parameters").items() {
+        let value = expand_build_variables(parameter.text("value"), application, source);
+        add_parameter(release, parameter, value);
+    }
+    Ok(())
 }
 
 fn add_parameter(release: &mut ChartRelease, parameter: &Node, value: String) {

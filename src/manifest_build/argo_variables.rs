@@ -7,7 +7,7 @@ use crate::kubernetes::tree::ObjectTree;
 const SPECIAL_NAMES: &str = "*#$@!?-0123456789";
 
 /// Expands `$NAME` and `${NAME}` for one `source` of an Application, as Go's `os.Expand` does.
-pub(crate) fn expand_build_variables<T: ObjectTree>(written: &str, application: &T, source: &T) -> String {
+pub(super) fn expand_build_variables<T: ObjectTree>(written: &str, application: &T, source: &T) -> String {
     let mut expanded = String::new();
     let mut rest = written;
     while let Some((before, after)) = rest.split_once('$') {

@@ -8,7 +8,7 @@ use super::deployer::FoundDeployer;
 use super::kustomization::{edit_from, remove_missing_components};
 use super::listing::{find_kustomization, list_flux_resources, remove_ignored};
 use super::nodes::{field_mut, given_text, given_texts, is_true, items_mut, span_at, text_node};
-use super::record::{BuildGap, GapResult, RENDER_YOURSELF};
+use super::record::{BuildGap, BuildRecord, GapResult, RENDER_YOURSELF};
 use super::references::{DeployedName, ReferencedObjects, read_data};
 use super::release::{ChartLocation, ChartRelease, RemoteChart, ValuesLayer};
 use super::remotes::repository_address;
@@ -16,7 +16,7 @@ use super::request::{BuildRequest, DeployerContext};
 use super::roots::{SourceRoots, SyncPath, SyncSource};
 use super::secrets;
 use crate::diagnostics::gap::GapReason;
-use crate::document::{Node, plain};
+use crate::document::{Node, Source, plain};
 use crate::env::paths;
 use crate::knowledge::placeholders::placeholder;
 use crate::kubernetes::deployers::flux_release_name;
@@ -175,14 +175,16 @@ pub(super) fn translate_release(
     } else {
         read_chart_spec(context, spec.at("chart.spec"), &deployer.object)?
     };
-    // So far the values are those of `valuesFiles`, from which Flux makes the chart's values.yaml.
-    release.replaces_defaults = !release.values.is_empty();
     release.name = Some(release_name(deployer));
     release.add_options("namespace", deployer.target_namespace());
-    for reference in spec.child("valuesFrom").items() {
-        add_referenced_values(context, &mut release, reference, &deployer.object);
-    }
-    release.add_inline_values(spec.child("values"));
+    let sources = &context.repository.sources;
+    add_release_values(
+        &mut release,
+        &deployer.object,
+        context.referenced,
+        sources,
+        &mut context.record,
+    );
     let renderers = spec
         .child("postRenderers")
         .items()
@@ -192,6 +194,29 @@ pub(super) fn translate_release(
         release,
         post_renderers: renderers.map(|renderer| read_patches(renderer, &[])).collect(),
     })
+}
+
+/// Adds the values of a HelmRelease to a release that has only those of `valuesFiles`.
+pub(super) fn add_release_values(
+    release: &mut ChartRelease,
+    owner: &Node,
+    referenced: &ReferencedObjects,
+    sources: &[Source],
+    record: &mut BuildRecord,
+) {
+    // Flux makes the chart's values.yaml from `valuesFiles`.
+    release.replaces_defaults = !release.values.is_empty();
+    for reference in owner.at("spec.valuesFrom").items() {
+        let name = DeployedName::from_reference(reference, owner);
+        add_referenced_values(release, reference, &name, referenced.get(&name), sources, record);
+    }
+    release.add_inline_values(owner.at("spec.values"));
+}
+
+/// Takes the `spec` of a HelmChart.
+pub(super) fn list_values_files(spec: &Node) -> impl Iterator<Item = &str> {
+    let single = given_text(spec, "valuesFile");
+    single.into_iter().chain(given_texts(spec, "valuesFiles"))
 }
 
 fn release_name(deployer: &FoundDeployer) -> String {
@@ -237,9 +262,7 @@ fn read_chart_reference(context: &mut DeployerContext<'_>, reference: &Node, own
 fn read_chart_spec(context: &mut DeployerContext<'_>, spec: &Node, owner: &Node) -> GapResult<ChartRelease> {
     let reference = spec.child("sourceRef");
     let is_optional = is_true(spec, "ignoreMissingValuesFiles");
-    let files = given_text(spec, "valuesFile")
-        .into_iter()
-        .chain(given_texts(spec, "valuesFiles"));
+    let files = list_values_files(spec);
     if reference.text("kind") == "HelmRepository" {
         let mut release = ChartRelease::new(ChartLocation::Remote(RemoteChart {
             repository: require_object(context, reference, owner)?.text("spec.url").to_owned(),
@@ -264,23 +287,21 @@ fn read_chart_spec(context: &mut DeployerContext<'_>, spec: &Node, owner: &Node)
 
 /// Adds an item of `valuesFrom`. Even an optional object may exist in the cluster, so a missing object is a gap.
 fn add_referenced_values(
-    context: &mut DeployerContext<'_>,
     release: &mut ChartRelease,
     reference: &Node,
-    owner: &Node,
+    name: &DeployedName,
+    object: Option<&Node>,
+    sources: &[Source],
+    record: &mut BuildRecord,
 ) {
-    let name = DeployedName::from_reference(reference, owner);
     let key = given_text(reference, "valuesKey").unwrap_or("values.yaml");
     let target = given_text(reference, "targetPath");
-    let found = context
-        .referenced
-        .get(&name)
-        .and_then(|object| read_data(object).remove(key)?);
+    let found = object.and_then(|object| read_data(object).remove(key)?);
     let Some(value) = found else {
         let cause =
             format!("the chart was rendered without the values in {name}, which are encrypted or not in the files");
         let next_step = "check that these values change neither replicas, storage nor backups";
-        context.record.gaps.push(BuildGap {
+        record.gaps.push(BuildGap {
             is_placeholder: target.is_some(),
             ..BuildGap::new(GapReason::Value, span_at(reference, "name"), cause, next_step)
         });
@@ -289,12 +310,11 @@ fn add_referenced_values(
         }
         return;
     };
-    context.record.used.insert(value.span.file);
+    record.used.insert(value.span.file);
     if name.kind == "Secret" {
         // The chart may print each value by itself.
-        for root in parse_inline_yaml(&context.repository.sources, &value) {
-            context
-                .record
+        for root in parse_inline_yaml(sources, &value) {
+            record
                 .secrets
                 .extend(secrets::all_texts(&root).into_iter().map(str::to_owned));
         }

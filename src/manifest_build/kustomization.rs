@@ -108,20 +108,24 @@ pub(super) fn read_helm_chart(
     release.add_options("api-versions", given_texts(item, "apiVersions"));
     release.add_options("include-crds", is_true(item, "includeCRDs").then_some("true"));
     release.add_options("no-hooks", is_true(item, "skipHooks").then_some("true"));
+    add_item_values(&mut release, directory, item);
+    Ok(release)
+}
 
+/// Adds the values of an item of `helmCharts`, whose Kustomization is in `directory`.
+pub(super) fn add_item_values(release: &mut ChartRelease, directory: &Path, item: &Node) {
     let file = given_text(item, "valuesFile").map(|written| ValuesLayer::file(directory, written));
     release.add_inline_values(item.child("valuesInline"));
     match item.text("valuesMerge") {
         "replace" if !release.values.is_empty() => {}
         // The file wins, and the chart's own values are the default for the file.
         "merge" => release.values.push(file.unwrap_or_else(|| own_values(&release.chart))),
-        _ => release.values = file.into_iter().chain(release.values).collect(),
+        _ => release.values = file.into_iter().chain(release.values.drain(..)).collect(),
     }
     let additional = given_texts(item, "additionalValuesFiles");
     release
         .values
         .extend(additional.map(|written| ValuesLayer::file(directory, written)));
-    Ok(release)
 }
 
 fn own_values(chart: &ChartLocation) -> ValuesLayer {

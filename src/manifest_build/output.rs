@@ -166,6 +166,13 @@ impl BuildOutput {
         self.traced.source_span(sources, span)
     }
 
+    /// A copy of one of the `objects`, whose spans point into the sources.
+    pub(crate) fn trace_object(&self, sources: &[Source], object: &Node) -> Node {
+        let mut copy = object.clone();
+        map_spans(&mut copy, &|span| *span = self.trace_field(sources, *span));
+        copy
+    }
+
     /// For one of the `objects` that a chart rendered: `anchor`, or else the chart's name in `helmCharts`.
     pub(crate) fn find_release(&self, object: &Node) -> Option<Span> {
         self.traced.printed.as_ref()?.find_release(object)

@@ -88,6 +88,11 @@ impl ReferencedObjects {
         self.deployed.entry(DeployedName::of(&object)).or_insert(object);
     }
 
+    /// Adds the object that a reference means, whatever its own namespace is.
+    pub(super) fn add_as(&mut self, name: DeployedName, object: Node) {
+        self.deployed.insert(name, object);
+    }
+
     pub(super) fn get(&self, name: &DeployedName) -> Option<&Node> {
         self.get_deployed(name)
             .or_else(|| self.surroundings.as_ref()?.find_only(&name.kind, &name.name))

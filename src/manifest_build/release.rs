@@ -65,7 +65,7 @@ pub(crate) struct ChartRelease {
     pub options: Vec<String>,
     /// A later layer overrides an earlier layer.
     pub values: Vec<ValuesLayer>,
-    /// The values that `options` set. Helm does not get these trees; they lead fields to their lines.
+    /// The values that `options` set. Helm does not get these trees, whose leaves are all texts.
     pub parameters: Vec<Node>,
     /// Whether the chart's own values.yaml counts only if it is among the `values`.
     pub replaces_defaults: bool,
@@ -101,7 +101,7 @@ impl ChartRelease {
         const MAX_KEYS: usize = 32;
         self.options.push(format!("--{option}={path}={value}"));
         let mut tree = empty_map(at);
-        *path.splitn(MAX_KEYS, '.').fold(&mut tree, field_mut) = text_node(value, at);
+        *path.splitn(MAX_KEYS, '.').fold(&mut tree, field_mut) = text_node(&value.replace("\\,", ","), at);
         self.parameters.push(tree);
     }
 

@@ -6,14 +6,15 @@ use std::rc::Rc;
 
 use serde_json::Value;
 
-use super::charts::{ChartReader, list_package_names};
+use super::charts::{BuiltObject, ChartReader, list_package_names};
 use super::entries::{DeployedSide, ManifestRoot};
 use super::files::{ChangedFiles, file_name};
 use crate::diagnostics::gap::GapReason;
 use crate::diff::Step;
 use crate::diff::handwritten::locate::find_span;
 use crate::diff::handwritten::sides::{FieldLocator, ManifestObject};
-use crate::document::{Node, Source, Span, plain};
+use crate::document::expansion::spend_on_json;
+use crate::document::{Node, Span, plain};
 use crate::env::paths;
 use crate::kubernetes::id::ObjectId;
 use crate::kubernetes::tree::ObjectTree;
@@ -67,6 +68,8 @@ pub(super) struct EntryObjects {
     owners: Vec<Option<BuildOwner>>,
     /// The index of each deployer.
     deployers: BTreeMap<BuildOwner, usize>,
+    /// The index and the address of each object that is no stand-in.
+    addresses: Vec<(usize, ObjectAddress)>,
 }
 
 impl EntryObjects {
@@ -102,9 +105,9 @@ impl EntryObjects {
             .or_else(|| self.find_deployer(output.owner.as_ref())?.changed_file.clone())
     }
 
-    fn add_referenced_to(&self, reader: &mut ChartReader<'_>) {
-        for placed in &self.placed {
-            reader.add_referenced(&placed.object);
+    fn add_referenced_to<'a>(&self, reader: &mut ChartReader<'a>, side: &'a DeployedSide) {
+        for (_, address) in &self.addresses {
+            reader.add_referenced(address.object(side));
         }
     }
 
@@ -186,6 +189,12 @@ impl ObjectAddress {
     fn output(self, side: &DeployedSide) -> &BuildOutput {
         &side.survey.entries[self.entry].expanded.outputs[self.output]
     }
+
+    fn object(self, side: &DeployedSide) -> BuiltObject<'_> {
+        let output = self.output(side);
+        let node = &output.objects()[self.position];
+        BuiltObject { output, node }
+    }
 }
 
 /// Gives an unchanged object the same value on both sides, so that the comparison can skip it.
@@ -210,8 +219,7 @@ impl<'a> ManifestConverter<'a> {
     }
 
     pub(super) fn convert_side(&mut self, side: &'a Rc<DeployedSide>) -> SideObjects {
-        let files = self.files;
-        let read_file = |path: &Path| read_source(files, side, path);
+        let names = &self.files.names;
         let mut objects = SideObjects {
             entries: Vec::new(),
             release_files: BTreeSet::new(),
@@ -221,21 +229,21 @@ impl<'a> ManifestConverter<'a> {
         // A plain file finds its ConfigMaps and sources in other plain files. A build must not take those of another
         // build.
         let is_plain = |entry: &SurveyedEntry| entry.reached.len() == 1;
-        let mut shared_charts = ChartReader::new(files.top, &read_file);
+        let mut shared_charts = ChartReader::new(side, names);
         for (index, entry) in side.survey.entries.iter().enumerate() {
             let mut own = self.convert_entry(side, index, &shared_charts, &mut objects.release_files);
             if is_plain(entry) {
-                own.add_referenced_to(&mut shared_charts);
+                own.add_referenced_to(&mut shared_charts, side);
             } else {
-                let mut charts = ChartReader::new(files.top, &read_file);
-                own.add_referenced_to(&mut charts);
-                self.add_charts(&mut own, entry, &charts, &mut objects.release_files);
+                let mut charts = ChartReader::new(side, names);
+                own.add_referenced_to(&mut charts, side);
+                self.add_charts(&mut own, side, entry, &charts, &mut objects.release_files);
             }
             objects.entries.push(own);
         }
         for (entry, own) in side.survey.entries.iter().zip(&mut objects.entries) {
             if is_plain(entry) {
-                self.add_charts(own, entry, &shared_charts, &mut objects.release_files);
+                self.add_charts(own, side, entry, &shared_charts, &mut objects.release_files);
             }
             own.add_unread_sources(side, entry);
             own.link_deployers();
@@ -293,8 +301,7 @@ impl<'a> ManifestConverter<'a> {
     }
 
     fn add_object(&mut self, objects: &mut EntryObjects, side: &'a Rc<DeployedSide>, address: ObjectAddress) {
-        let output = address.output(side);
-        let node = &output.objects()[address.position];
+        let BuiltObject { output, node } = address.object(side);
         // Helm makes a hook or a test anew each time, and does not remove it with the release.
         let is_hook = node.at("metadata.annotations").child("helm.sh/hook").is_set();
         if node.text("metadata.name").is_empty() || is_hook && output.find_release(node).is_some() {
@@ -317,6 +324,7 @@ impl<'a> ManifestConverter<'a> {
             let owner = BuildOwner::InCluster(output.cluster.clone(), DeployedName::of(node));
             objects.deployers.insert(owner, objects.placed.len());
         }
+        objects.addresses.push((objects.placed.len(), address));
         objects.push(placed, output);
     }
 
@@ -348,16 +356,20 @@ impl<'a> ManifestConverter<'a> {
     fn add_charts(
         &self,
         objects: &mut EntryObjects,
+        side: &DeployedSide,
         entry: &SurveyedEntry,
         reader: &ChartReader<'_>,
         release_files: &mut BTreeSet<String>,
     ) {
-        for placed in &mut objects.placed {
-            let charts = reader.read_charts(&placed.object);
+        for (index, address) in &objects.addresses {
+            let placed = &mut objects.placed[*index];
+            let charts = reader.read_charts(address.object(side));
             if charts.is_empty() {
                 continue;
             }
             release_files.extend(charts.iter().flat_map(|chart| chart.files.clone()));
+            // Many releases may take their values from one large file.
+            charts.iter().for_each(|chart| spend_on_json(&chart.values));
             placed.object.chart_names = list_package_names(&charts);
             let owner = BuildOwner::InCluster(placed.cluster.clone(), DeployedName::of(&*placed.object.value));
             if !self.runs_programs || !entry.expanded.installed.contains(&owner) {
@@ -403,18 +415,10 @@ fn to_value(node: &Node) -> Rc<Value> {
     Rc::new(value)
 }
 
-fn read_scalar(side: &DeployedSide, span: Span) -> Option<String> {
+pub(super) fn read_scalar(side: &DeployedSide, span: Span) -> Option<String> {
     let source = side.repository.sources.get(span.file as usize)?;
     let text = source.text.get(span.start as usize..span.end as usize)?;
     Some(text.trim_matches(['"', '\'']).to_owned())
-}
-
-fn read_source(files: &ChangedFiles<'_>, side: &DeployedSide, path: &Path) -> Option<Source> {
-    let target = side.repository.follow_links(path)?;
-    Some(Source::new(
-        files.names.show(&target),
-        side.repository.peek_text(&target)?,
-    ))
 }
 
 fn has_helm_charts(side: &DeployedSide, kustomization: u32) -> bool {
@@ -434,7 +438,8 @@ fn add_helm_charts(
     let applied = output.notes.kustomizations.iter();
     for applied in applied.filter(|applied| has_helm_charts(side, applied.file)) {
         let file = side.repository.path_of(applied.file);
-        for stand_in in reader.read_helm_charts(file) {
+        for stand_in in reader.read_helm_charts(applied.file) {
+            stand_in.charts.iter().for_each(|chart| spend_on_json(&chart.values));
             release_files.extend(stand_in.charts.iter().flat_map(|chart| chart.files.clone()));
             let mut omitted = output.omitted_charts.iter();
             let is_omitted = omitted.any(|(name, _)| name == stand_in.value.text("spec.name"));
@@ -461,11 +466,10 @@ fn is_values_file(path: &Path) -> bool {
 /// Returns a stand-in for each values file of a local chart that no release has `used`.
 pub(super) fn list_local_charts(
     files: &ChangedFiles<'_>,
-    side: &DeployedSide,
+    side: &Rc<DeployedSide>,
     used: &BTreeSet<&String>,
 ) -> Vec<PlacedManifest> {
-    let read_file = |path: &Path| read_source(files, side, path);
-    let reader = ChartReader::new(files.top, &read_file);
+    let reader = ChartReader::new(side, &files.names);
     let mut objects = Vec::new();
     for path in files.selected.iter().filter(|path| is_values_file(path)) {
         let chart = path.with_file_name("Chart.yaml");
