@@ -43,8 +43,6 @@ pub(super) struct ComparedBackup {
     /// `None` if backups are kept for ever, or for an unknown time.
     retention: Option<Duration>,
     written_retention: BTreeSet<String>,
-    /// The arguments with which its script deletes dumps by a limit that hagen cannot read.
-    unread_cleanups: BTreeSet<String>,
     destination: BTreeSet<String>,
     has_log: bool,
     /// `None` unless it is a dump.
@@ -79,9 +77,7 @@ enum DumpReach {
 /// The ways in which a backup gets weaker, the mildest first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum BackupLoss {
-    UnreadDump,
     Rarer(Duration, Duration),
-    UnreadRetention,
     ShorterRetention,
     NoLog,
     Moved,
@@ -146,7 +142,6 @@ impl ComparedBackup {
             gap,
             retention: read_retention(row, fields, gap),
             written_retention: texts_of(fields.all(&row.retention)),
-            unread_cleanups: BTreeSet::new(),
             destination,
             content: None,
             reach: None,
@@ -237,9 +232,6 @@ impl ComparedBackup {
                     self.written_retention.insert(count.to_string());
                     times.extend(self.gap.map(|gap| Duration::from_secs(u64::from(*count) * gap.secs())));
                 }
-                CleanupLimit::Unread(argument) => {
-                    self.unread_cleanups.insert(argument.clone());
-                }
             }
         }
         self.retention = times.into_iter().min();
@@ -269,15 +261,8 @@ impl ComparedBackup {
             Some(BackupLoss::NoLog)
         } else if is_shorter {
             Some(BackupLoss::ShorterRetention)
-        } else if !new.unread_cleanups.is_subset(&self.unread_cleanups) {
-            Some(BackupLoss::UnreadRetention)
-        } else if let Some((before, after)) = rarer_gaps {
-            Some(BackupLoss::Rarer(before, after))
-        } else if self.content.is_some() && new.content.is_none() {
-            // Only a name or an image still says that this job takes a backup.
-            Some(BackupLoss::UnreadDump)
         } else {
-            None
+            rarer_gaps.map(|(before, after)| BackupLoss::Rarer(before, after))
         }
     }
 }
@@ -285,16 +270,9 @@ impl ComparedBackup {
 impl BackupLoss {
     fn rating(&self) -> RiskRating {
         let (why, how) = match self {
-            Self::UnreadDump => {
-                return RiskRating::unrated("hagen no longer finds a dump in this job, so it may take no backup");
-            }
             Self::Rarer(before, after) => (
                 &*format!("the time between two backups grows from {before:#} to {after:#}, so a restore loses more"),
                 "keep the schedule, unless your RPO allows the longer time",
-            ),
-            Self::UnreadRetention => (
-                "backups may be kept for a shorter time; hagen cannot tell which dumps the new cleanup deletes",
-                "delete by a known age or count, as with `find -mtime +30` or `ls -t | tail -n +31`",
             ),
             Self::ShorterRetention => (
                 "the retention is shorter, so older backups are deleted",
@@ -334,10 +312,9 @@ impl BackupLoss {
         };
         match self {
             Self::Rarer(..) => field_names([&row.schedule]),
-            Self::ShorterRetention | Self::UnreadRetention => field_names([&row.retention]),
+            Self::ShorterRetention => field_names([&row.retention]),
             Self::NoLog => field_names(row.log.iter().map(|log| &log.enabled)),
             Self::Moved | Self::Nearer => field_names([&row.bucket, &row.endpoint]),
-            Self::UnreadDump => Vec::new(),
             Self::Narrowed => field_names(row.doubts.iter().map(|it| &it.when).chain([&row.claim, &row.store])),
             Self::Stopped => field_names([&row.paused, &row.enabled, &row.requires, &row.schedule, &row.each]),
         }

@@ -1,4 +1,4 @@
-//! Compares the values of charts that are not rendered. Only a change that endangers data stops for review.
+//! Compares the values of charts that are not rendered, and explains the losses that their usual keys show.
 
 use serde_json::Value;
 
@@ -6,15 +6,18 @@ use super::chart_data::{
     ACCESS_KEYS, CLAIM_KEYS, CLASS_KEYS, ChartData, ChartVolume, ChartVolumeKind, SIZE_KEYS, chart_engine,
     find_off_switch, find_setting, format_values_path,
 };
+use super::chart_stakes::ChartStakes;
 use super::configs::ConfigVersions;
 use super::fields::LocatedChange;
-use super::settings::{describe_lost_instances, describe_weaker_backup};
+use super::review::DoubtfulEdit;
+use super::settings::{TOOL_WORDS, describe_lost_instances, describe_weaker_backup};
 use super::sides::UnrenderedChart;
 use super::value_paths::{changed_leaves, child_path, is_same_value, last_name, parent_path, path_prefixes, value_at};
 use crate::diff::irreversible::{OTHER_STORE, points_at_other_store};
 use crate::diff::path::map_keys;
 use crate::diff::{Change, ChangeKind, ManifestLine, RiskRating, Step};
 use crate::knowledge::engines::lists_word;
+use crate::knowledge::image_bases::describe_other_postgres_base;
 use crate::knowledge::image_versions::major_change;
 use crate::knowledge::keys::has_word;
 use crate::knowledge::quantities::kubernetes_quantity;
@@ -24,8 +27,6 @@ const ROUTINE: &str = "the chart was not rendered, so the effect of this value i
 const FIXED_TEMPLATE: &str = "the API server refuses to change the claim templates of a StatefulSet";
 const BACKUP_WORDS: &str = "backup backups volsync";
 const COPY_WORDS: &str = "dump dumps snapshot snapshots";
-/// A container below such a key has a database's image only for its programs.
-const TOOL_WORDS: &str = "init backup backups dump restore job jobs cronjob cronjobs metrics exporter client wait";
 
 pub(super) fn locate_change(
     at: String,
@@ -107,6 +108,8 @@ impl<'a> ValuesComparison<'a> {
                 .filter_map(|volume| self.check_added_template(volume)),
         );
         hazards.extend(self.leaves.iter().filter_map(|path| self.check_leaf(path)));
+        // These come last, because a hazard that explains the loss of the same value goes first.
+        hazards.extend(self.find_doubts());
 
         let mut reported: Vec<Vec<Step>> = Vec::new();
         let mut changes = Vec::new();
@@ -122,6 +125,30 @@ impl<'a> ValuesComparison<'a> {
             .filter(|path| !reported.iter().any(|above| path.starts_with(above)));
         changes.extend(others.map(|path| self.describe(path, RiskRating::routine(ROUTINE))));
         changes
+    }
+
+    /// The changed values that are about data, and are not known to be harmless.
+    fn find_doubts(&self) -> Vec<ValuesHazard> {
+        let stakes = ChartStakes::read(self.old);
+        let doubts = DoubtfulEdit::find_all(&[], [&self.old.values, &self.new.values], &|edit| stakes.stake_of(edit));
+        let is_explained = |path: &[Step]| {
+            ConfigVersions::from_field(last_name(path), self.before(path), self.after(path)).is_some()
+                || find_off_switch(&self.old.values, path).is_some()
+                || self.is_moved_value(path)
+        };
+        let doubts = doubts.into_iter().filter(|doubt| !is_explained(&doubt.path));
+        Vec::from_iter(doubts.map(|doubt| {
+            let why = doubt.describe(&format_values_path(&doubt.path));
+            ValuesHazard::new(doubt.path, why)
+        }))
+    }
+
+    /// Whether a value leaves its place for another one, or arrives from there, as for a new version of the chart.
+    fn is_moved_value(&self, path: &[Step]) -> bool {
+        let mut namesakes = self.leaves.iter().filter(|other| other.last() == path.last());
+        let has_arrived = self.before(path).is_null()
+            && namesakes.any(|other| self.after(other).is_null() && self.before(other) == self.after(path));
+        has_arrived || self.has_moved(path)
     }
 
     fn describe(&self, path: &[Step], rating: RiskRating) -> LocatedChange {
@@ -235,15 +262,18 @@ impl<'a> ValuesComparison<'a> {
             "tag" | "repository" => parent_path(path),
             _ => return None,
         };
-        let major = major_change(&read_image(self.old, image)?, &read_image(self.new, image)?)?;
-        let subchart = path_prefixes(image).find(|prefix| self.old_data.databases.iter().any(|it| it == prefix));
-        let scope = subchart.unwrap_or_default();
-        (self.old_data.has_storage(scope) && !is_tool(&self.old.values, image)).then(|| {
-            format!(
+        let before = read_image(self.old, image)?;
+        let after = read_image(self.new, image)?;
+        let why = match major_change(&before, &after) {
+            Some(major) => format!(
                 "{} goes from version {} to {}, and may be unable to read the data on its volume",
                 major.engine, major.before, major.after
-            )
-        })
+            ),
+            None => describe_other_postgres_base(&before, &after)?,
+        };
+        let subchart = path_prefixes(image).find(|prefix| self.old_data.databases.iter().any(|it| it == prefix));
+        let scope = subchart.unwrap_or_default();
+        (self.old_data.has_storage(scope) && !is_tool(&self.old.values, image)).then_some(why)
     }
 
     fn check_full_name(&self, path: &[Step]) -> Option<String> {

@@ -128,15 +128,20 @@ impl ConfigVersions {
     /// The worst rating, if it is above that of a release.
     pub(super) fn find_hazard(&self) -> Option<RiskRating> {
         let ratings = self.list_changes().into_iter().map(|change| change.graded);
-        let worst = ratings.max_by_key(|rating| rating.risk)?;
+        // A rated loss goes first, because `--accept-unrated` would otherwise pass it too.
+        let worst =
+            ratings.max_by_key(|rating| (rating.is_rated() && rating.risk > Risk::RollingRestart, rating.risk))?;
         (worst.risk > Risk::RollingRestart).then_some(worst)
     }
 
-    /// Lets unknown settings and restarts pass, as those of objects do.
+    /// Lets restarts pass, as those of objects do. An unknown setting passes only if it is about DNS.
     fn adapt_rating(&self, change: &Change) -> RiskRating {
         let RiskRating { risk, why, how, .. } = change.graded.clone();
         if !change.graded.is_rated() {
-            return RiskRating::routine(why);
+            return match self.format {
+                ConfigFormat::DnsBatch | ConfigFormat::HealthCheck => RiskRating::routine(why),
+                _ => RiskRating::unrated(format!("`{}`: {why}", change.at)),
+            };
         }
         if risk <= Risk::RollingRestart || risk == Risk::BriefOutage {
             return RiskRating::new(risk.min(Risk::RollingRestart), why);
@@ -159,12 +164,15 @@ fn rate_redis_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     // A Redis that already evicts keys is a cache, whose memory is a matter of tuning.
     let is_tuning =
         matches!(edit.path, ["maxmemory" | "maxmemory-policy"]) && edit.old["maxmemory-policy"] != "noeviction";
-    redis::rate_setting(edit).filter(|_| !is_tuning)
+    if is_tuning {
+        return Some(RiskRating::new(Risk::Reload, "only the memory of a cache is tuned"));
+    }
+    redis::rate_setting(edit)
 }
 
 fn rate_patroni_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     match edit.path {
-        _ if adds_protection(edit) => None,
+        _ if adds_protection(edit) => Some(protection_rating()),
         ["postgresql", "data_dir"] => Some(RiskRating::new(
             Risk::DataLoss,
             "the current data is in another directory, so a restarted member starts without it",
@@ -174,7 +182,14 @@ fn rate_patroni_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 }
 
 fn rate_patroni_dynamic_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
-    patroni::rate_dynamic_setting(edit).filter(|_| !adds_protection(edit))
+    if adds_protection(edit) {
+        return Some(protection_rating());
+    }
+    patroni::rate_dynamic_setting(edit)
+}
+
+fn protection_rating() -> RiskRating {
+    RiskRating::new(Risk::Reload, "the new value adds protection")
 }
 
 fn adds_protection(edit: &SettingEdit<'_>) -> bool {

@@ -10,8 +10,10 @@ use super::fields::ObjectHazard;
 use super::index::{IndexedSide, core_id};
 use super::job_configs::{ConfiguredJob, ConfiguredJobs};
 use super::needs::RemainingNeeds;
+use super::needs::offers::ObjectOffers;
 use super::roles::DataRole;
-use super::sides::ManifestEnvironment;
+use super::sides::{ManifestEnvironment, ManifestObject};
+use super::stakes::StakeIndex;
 use crate::kubernetes::tree::ObjectTree;
 use crate::state::ObjectId;
 
@@ -23,6 +25,8 @@ pub(super) struct IndexedEnvironment<'a> {
     held_data: OnceCell<BTreeMap<ObjectId, String>>,
     configured_jobs: OnceCell<ConfiguredJobs<'a>>,
     needs: OnceCell<RemainingNeeds<'a>>,
+    old_stakes: OnceCell<StakeIndex<'a>>,
+    new_stakes: OnceCell<StakeIndex<'a>>,
     pub keeps_alerts: OnceCell<bool>,
 }
 
@@ -37,12 +41,28 @@ impl<'a> IndexedEnvironment<'a> {
             held_data: OnceCell::new(),
             configured_jobs: OnceCell::new(),
             needs: OnceCell::new(),
+            old_stakes: OnceCell::new(),
+            new_stakes: OnceCell::new(),
             keeps_alerts: OnceCell::new(),
         }
     }
 
+    pub(super) fn old_stakes(&self) -> &StakeIndex<'a> {
+        self.old_stakes.get_or_init(|| StakeIndex::read(&self.old))
+    }
+
+    pub(super) fn new_stakes(&self) -> &StakeIndex<'a> {
+        self.new_stakes.get_or_init(|| StakeIndex::read(&self.new))
+    }
+
     pub(super) fn needs(&self) -> &RemainingNeeds<'a> {
         self.needs.get_or_init(|| RemainingNeeds::find(&self.old, &self.new))
+    }
+
+    /// Whether a datastore, a volume or a backup needs something that this object provides.
+    pub(super) fn provides_to_data(&self, object: &ManifestObject) -> bool {
+        let mut offered = ObjectOffers::read(object).objects.into_iter();
+        offered.any(|it| self.needs().needed_objects.contains_key(&it))
     }
 
     /// `new` is null if the object is removed. A ConfigMap has the hazard of a job that it weakens.

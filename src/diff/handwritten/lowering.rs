@@ -9,20 +9,14 @@ use crate::kubernetes::tree::ObjectTree;
 const KEEP_ARCHIVE: &str = "keep the archive and its retention, or take a new base backup right after the sync";
 const RECREATE: &str = "keep the old value, or delete the object by hand before the sync";
 
-/// The rating of a field, before the rules for whole objects raise it. Its reason is kept, but not its advice, which
+/// The rating of a field, before the rules about data raise it. Its reason is kept, but not its advice, which
 /// speaks of blueprints and runbooks.
 pub(super) fn lower_rating(object: &ManifestObject, keys: &[&str], rating: RiskRating) -> RiskRating {
     if !rating.is_rated() {
-        let is_other_archive = keys.last() == Some(&"barmanObjectName") && keys.contains(&"plugins");
-        return if is_other_archive {
-            rating
-        } else {
-            RiskRating::routine(rating.why)
-        };
+        return RiskRating::routine(rating.why);
     }
     match advice_if_dangerous(object, keys, rating.risk) {
-        // The first line of a report quotes the reason without the field.
-        Some(advice) => RiskRating::new(rating.risk, format!("`{}`: {}", keys.join("."), rating.why)).by(advice),
+        Some(advice) => RiskRating::new(rating.risk, rating.why).by(advice),
         None => RiskRating::new(rating.risk.min(Risk::RollingRestart), rating.why),
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The fields of an object are compared and rated as those of rendered output are. `lowering` then lets all but a few
 //! of those ratings pass, and `hazards` explains the losses that hagen knows. That is all for a stateless object. Where
-//! `stakes` finds data, `review` also stops every change that `harmless` does not list.
+//! `object_stakes` finds data, `review` also stops every change that `harmless` does not list.
 //!
 //! `removal` rates the objects that leave the files.
 //! An object that does not change can still be lost through the objects around it: `ownership` and `replacement`
@@ -11,6 +11,7 @@
 mod alerts;
 mod backups;
 mod chart_data;
+mod chart_stakes;
 mod chart_values;
 mod chart_versions;
 mod config_files;
@@ -25,6 +26,7 @@ mod kinds;
 pub(crate) mod locate;
 mod lowering;
 mod needs;
+mod object_stakes;
 mod objects;
 mod ownership;
 mod pods;
@@ -37,6 +39,7 @@ mod review;
 mod roles;
 mod settings;
 pub(crate) mod sides;
+mod stake_signs;
 mod stakes;
 mod uncompared;
 pub(crate) mod unwatched;

@@ -2,21 +2,26 @@
 
 use std::rc::Rc;
 
+use serde_json::Value;
+
 use super::configs::{ConfigFormat, ConfigVersions};
 use super::environment::IndexedEnvironment;
 use super::fields::{LocatedChange, ObjectHazard};
-use super::hazards::find_hazards;
+use super::hazards::{find_hazards, has_patroni_settings};
+use super::kinds::is_cloudnative_cluster;
 use super::lowering::lower_rating;
+use super::object_stakes::ObjectStakes;
 use super::ownership::{find_broken_ownership, find_reinstalled_release};
 use super::pods::is_mounted_only_by_caches;
 use super::releases::{compare_charts, is_values_field};
 use super::replacement::{find_forced_data, raise_refusable_fields};
+use super::review::DoubtfulEdit;
 use super::settings::{describe_weaker_backup, turns_backup_off};
 use super::sides::ManifestObject;
 use crate::diff::irreversible::{OTHER_STORE, points_at_other_store};
 use crate::diff::kubernetes::{ComparedObjects, FieldChange, compare_handwritten, whole_change};
 use crate::diff::path::map_keys;
-use crate::diff::{ChangeKind, RiskRating, Step};
+use crate::diff::{ChangeKind, Risk, RiskRating, Step};
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::tree::ObjectTree;
 
@@ -40,6 +45,11 @@ pub(super) fn compare_versions(
         }
     }
 
+    // This comes last, because a rule that explains a loss says more than a request for a review.
+    if is_edited {
+        request_reviews(environment, old, new, &mut fields);
+    }
+
     // The values of a chart may lie in other files, so they can change while the object does not.
     let mut changes = compare_charts(old, new);
     for FieldChange { steps, change } in fields {
@@ -48,6 +58,41 @@ pub(super) fn compare_versions(
         changes.push(LocatedChange { change, line });
     }
     changes
+}
+
+/// Stops each passing change that touches data, unless it is known to be harmless.
+fn request_reviews(
+    environment: &IndexedEnvironment<'_>,
+    old: &ManifestObject,
+    new: &ManifestObject,
+    fields: &mut [FieldChange],
+) {
+    let Some(stakes) = ObjectStakes::find(environment, old, new) else {
+        return;
+    };
+    for field in fields {
+        if field.change.graded.risk > Risk::RollingRestart || is_known_in_full(new, field) {
+            continue;
+        }
+        let values = [&field.change.before, &field.change.after].map(|it| it.as_ref().unwrap_or(&Value::Null));
+        let doubts = DoubtfulEdit::find_all(&field.steps, values, &|edit| stakes.stake_of(edit));
+        if let Some(doubt) = doubts.first() {
+            field.change.graded = doubt.rating();
+        }
+    }
+}
+
+/// Whether the rules for this field already stop every change that they do not know.
+fn is_known_in_full(object: &ManifestObject, field: &FieldChange) -> bool {
+    let rating = &field.change.graded;
+    match map_keys(&field.steps)[..] {
+        // The rules for rendered output rely on hagen to write these.
+        ["spec", "replica", ..] | ["spec", "plugins", "isWALArchiver"] | ["metadata", ..] => false,
+        ["spec", ..] if object.value["kind"] == "PersistentVolumeClaim" => true,
+        _ if is_cloudnative_cluster(&object.value) => rating.is_rated() && rating.risk <= Risk::Reload,
+        ["spec", "patroni", ..] => has_patroni_settings(&object.value),
+        _ => read_config(object, field).is_some(),
+    }
 }
 
 /// A quick test for nearly all objects: neither their deployers nor what they install have changed.
@@ -112,15 +157,19 @@ fn entry_name<'a>(object: &ManifestObject, field: &'a FieldChange) -> Option<&'a
     }
 }
 
-/// Rates an entry or a variable that contains a whole configuration file.
+/// The configuration file in an entry or a variable, if hagen knows its format.
+fn read_config(object: &ManifestObject, field: &FieldChange) -> Option<ConfigVersions> {
+    let before = field.change.before.as_ref()?;
+    let after = field.change.after.as_ref()?;
+    ConfigVersions::from_field(entry_name(object, field)?, before, after)
+}
+
 fn rate_config_text(
     environment: &IndexedEnvironment<'_>,
     object: &ManifestObject,
     field: &FieldChange,
 ) -> Option<RiskRating> {
-    let before = field.change.before.as_ref()?;
-    let after = field.change.after.as_ref()?;
-    let config = ConfigVersions::from_field(entry_name(object, field)?, before, after)?;
+    let config = read_config(object, field)?;
     let rating = config.find_hazard()?;
     let is_cache = config.format == ConfigFormat::Redis && is_mounted_only_by_caches(&environment.old, &object.value);
     (!is_cache).then_some(rating)

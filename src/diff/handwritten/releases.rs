@@ -59,6 +59,7 @@ pub(super) fn compare_charts(old: &ManifestObject, new: &ManifestObject) -> Vec<
             .or_else(|| unpaired.iter().position(|after| is_new(after)));
         let after = successor.map(|index| unpaired.remove(index));
         changes.extend(compare_release_names(before, after));
+        changes.extend(after.and_then(|after| compare_chart_names(before, after)));
         changes.extend(after.and_then(|after| compare_chart_versions(before, after)));
         if let Some(after) = after.filter(|after| after.values != before.values) {
             changes.extend(ValuesComparison::new(before, after, namespace).into_changes());
@@ -69,6 +70,21 @@ pub(super) fn compare_charts(old: &ManifestObject, new: &ManifestObject) -> Vec<
         changes.extend(ValuesComparison::new(&nothing, added, namespace).into_changes());
     }
     changes
+}
+
+/// A name is empty or stands for another one if the files lack the source of the chart.
+fn compare_chart_names(old: &UnrenderedChart, new: &UnrenderedChart) -> Option<LocatedChange> {
+    let [before, after] = [old.packages.first()?, new.packages.first()?];
+    let data = find_owned_data(old).filter(|_| before.name != after.name)?;
+    let rating = RiskRating::unrated(format!("another chart may not take over the data: {data}"));
+    let names = [before, after].map(|package| Value::from(package.name.as_str()));
+    Some(locate_change(
+        "chart".to_owned(),
+        &names[0],
+        &names[1],
+        rating,
+        (after.locate)(&[]),
+    ))
 }
 
 fn compare_release_names(old: &UnrenderedChart, new: Option<&UnrenderedChart>) -> Option<LocatedChange> {

@@ -45,7 +45,9 @@ pub(super) fn rate_deletion(environment: &IndexedEnvironment<'_>, object: &Manif
         return rating;
     }
 
-    if group_and_kind(&object.value) == ("postgresql.cnpg.io", "Pooler") {
+    if let Some(need) = environment.new_stakes().describe_need(&object.value) {
+        RiskRating::unrated(need)
+    } else if group_and_kind(&object.value) == ("postgresql.cnpg.io", "Pooler") {
         RiskRating::new(
             Risk::Outage,
             "the pool stops, so its remaining clients reach no database",

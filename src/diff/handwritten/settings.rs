@@ -23,6 +23,12 @@ pub(super) const PAUSE_KEYS: &str = "hibernate pause paused shutdown stopped";
 const HELPER_WORDS: &str = "arbiter backup backups bouncer console dashboard dashboards exporter gateway haproxy \
     kibana metrics mgr mongos operator pgbouncer pgpool pooler poolers proxy proxysql read replica router secondary ui";
 
+/// A container below a key with one of these words has a database's image only for its programs.
+pub(super) const TOOL_WORDS: &str = "init backup backups dump restore job jobs cronjob cronjobs metrics exporter \
+    client wait";
+/// Each of these classes of backups is kept in addition to the others.
+const GENERATION_WORDS: &str = "hourly daily weekly monthly yearly";
+
 /// Says how a setting of a datastore stops its instances, or leaves only one. `keys` is the path of the setting.
 pub(super) fn describe_lost_instances(keys: &[&str], before: &Value, after: &Value) -> Option<&'static str> {
     let (name, above) = keys.split_last()?;
@@ -79,6 +85,28 @@ pub(super) fn describe_weaker_backup(name: &str, before: &str, after: &str) -> O
     } else {
         None
     }
+}
+
+/// Whether a retention or a schedule is known to protect as much as before. `names` is the path of the setting.
+pub(super) fn is_no_weaker_backup(names: &[&str], before: &str, after: &str) -> bool {
+    let nearest = &names[names.len().saturating_sub(3)..];
+    let is_named = |words: &str| nearest.iter().any(|name| has_word(name, words));
+    match [before, after].map(read_schedule) {
+        [BackupTiming::Every(old_gap), BackupTiming::Every(new_gap)] => return !is_much_rarer(old_gap, new_gap),
+        [BackupTiming::Never(_), BackupTiming::Every(_)] => return true,
+        _ => {}
+    }
+    let is_retention = [RETENTION_WORDS, POSSIBLE_RETENTION_WORDS, "mmin mtime"]
+        .into_iter()
+        .any(is_named);
+    // `tail -n +8` passes on all but the newest seven.
+    let skips_newest = nearest.last() == Some(&"-n") && before.starts_with('+') && after.starts_with('+');
+    if before.is_empty() {
+        return is_retention && nearest.last().is_some_and(|name| has_word(name, GENERATION_WORDS));
+    }
+    // Zero keeps everything in some tools, and nothing in others.
+    let is_zero = after.parse::<i64>() == Ok(0);
+    (is_retention || skips_newest) && !is_zero && RetentionChange::between(before, after) == RetentionChange::NotShorter
 }
 
 fn describe_retention_change(before: &str, after: &str) -> Option<&'static str> {

@@ -32,9 +32,13 @@ pub(crate) fn child_path(path: &[Step], keys: &str) -> Vec<Step> {
 
 /// The key or the item's name at the end of a path. It is empty for an item without a name.
 pub(super) fn last_name(path: &[Step]) -> &str {
-    match path.last() {
-        Some(Step::Key(name) | Step::Item(name)) => name,
-        Some(Step::Index(_)) | None => "",
+    path.last().map_or("", step_name)
+}
+
+pub(super) fn step_name(step: &Step) -> &str {
+    match step {
+        Step::Key(name) | Step::Item(name) => name,
+        Step::Index(_) => "",
     }
 }
 

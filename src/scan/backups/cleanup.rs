@@ -11,8 +11,6 @@ pub(crate) enum CleanupLimit {
     Age(Duration),
     /// The number of files that remain.
     Count(u16),
-    /// The argument that sets the limit, if its value is not known, or if it is no upper limit.
-    Unread(String),
 }
 
 /// Reads a command and the rest of its pipeline. Their variables must be substituted.
@@ -22,7 +20,7 @@ pub(super) fn read_cleanup(words: &[String], downstream: &[Vec<String>]) -> Vec<
 
     let mut limits = Vec::new();
     if program == "find" {
-        limits.extend(read_age(words, pipeline_deletes));
+        limits.extend(read_age(words));
     }
     if pipeline_deletes && lists_word("ls find", program) {
         limits.extend(downstream.iter().find_map(|command| read_skipped_lines(command)));
@@ -38,13 +36,10 @@ fn deletes_input(words: &[String]) -> bool {
     words.first().is_some_and(|program| basename(program) == "xargs") && words.iter().any(|word| names_removal(word))
 }
 
-fn read_age(words: &[String], pipeline_deletes: bool) -> Option<CleanupLimit> {
+fn read_age(words: &[String]) -> Option<CleanupLimit> {
     let pair = words.windows(2).find(|pair| lists_word("-mtime -mmin", &pair[0]))?;
-    let Some(count) = pair[1].strip_prefix('+').and_then(|count| count.parse::<u16>().ok()) else {
-        // Scripts also use `-mtime -1` to look for a recent dump.
-        let deletes = pipeline_deletes || words.iter().any(|word| names_removal(word));
-        return deletes.then(|| CleanupLimit::Unread(pair.join(" ")));
-    };
+    // Scripts also use `-mtime -1` to look for a recent dump.
+    let count = pair[1].strip_prefix('+')?.parse::<u16>().ok()?;
     let seconds = if pair[0] == "-mmin" {
         u64::from(count) * 60
     } else {
@@ -67,5 +62,5 @@ fn read_skipped_lines(words: &[String]) -> Option<CleanupLimit> {
         "head" => parse_after('-').filter(|_| has_flag),
         _ => return None,
     };
-    Some(count.map_or_else(|| CleanupLimit::Unread(words.join(" ")), CleanupLimit::Count))
+    count.map(CleanupLimit::Count)
 }

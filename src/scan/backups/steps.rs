@@ -310,7 +310,7 @@ impl<T: ObjectTree> JobStep<'_, T> {
     pub(crate) fn retention(&self, volume: &str) -> Option<Duration> {
         self.cleanup_limits(volume).iter().find_map(|limit| match limit {
             CleanupLimit::Age(age) => Some(*age),
-            CleanupLimit::Count(_) | CleanupLimit::Unread(_) => None,
+            CleanupLimit::Count(_) => None,
         })
     }
 }

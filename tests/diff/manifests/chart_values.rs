@@ -71,6 +71,26 @@ fn a_change_that_endangers_data_stops() {
         ("backups: {retentionPolicy: 30d}", "30", "2", "shorter time"),
         ("backup: {schedule: '@daily'}", "daily", "monthly", "half as often"),
         (POSTGRES, "16.1", "17.0", "PostgreSQL"),
+        (
+            POSTGRES,
+            "'16.1'}",
+            "'16.1'}, args: [-c, fsync=off]",
+            "endangers the datastore",
+        ),
+        (TEMPLATE, "/a", "/b", "endangers the data on a volume"),
+        (
+            "persistence: {size: 1Gi}, env: {DATA_DIR: /a}",
+            "/a",
+            "/b",
+            "values.env.DATA_DIR",
+        ),
+        (
+            "sqliteDump: {cronjob: {schedule: '@daily'}}",
+            "daily",
+            "monthly",
+            "endangers the backups",
+        ),
+        ("backup: {paths: [/a, /b]}", ", /b", "", "endangers the backups"),
     ];
     for (values, from, to, expected) in sample(cases, 5) {
         check_edit("app", values, [from, to], 1, expected);
@@ -115,7 +135,7 @@ fn a_retention_is_also_found_under_an_ambiguous_name() {
         ("expireAfter", "720h", "48h", SHORTER),
         ("history", "14", "3", SHORTER),
         ("maxAge", "30d", "90d", PASSES),
-        ("ageRecipient", "age1old", "age1new", PASSES),
+        ("ageRecipient", "age1old", "age1new", (1, "endangers the backups")),
         ("successfulJobsHistoryLimit", "14", "3", PASSES),
     ] {
         let values = format!("backups: {{{key}: {before}}}");
@@ -133,7 +153,7 @@ fn a_schedule_must_keep_running() {
         ("schedule", "0 2 30 2 *", "0 2 1 * *", 0, "only its values"),
         ("schedule", "0 0 2 * * 0", "0 0 2 * * 7", 0, "only its values"),
         ("scheduleTimeZone", "UTC", "Europe/Berlin", 0, "only its values"),
-        ("retentionSchedule", "@daily", "@weekly", 0, "only its values"),
+        ("retentionSchedule", "@daily", "@weekly", 1, "endangers the backups"),
     ] {
         let values = format!("backups: {{{key}: '{before}'}}");
         check_edit("app", &values, [before, after], code, expected);
@@ -159,7 +179,14 @@ fn a_database_chart_has_a_volume_by_default() {
 #[test]
 fn other_changes_pass() {
     let cases = [
-        (TEMPLATE, "/a", "/b"),
+        (TEMPLATE, "{path: /a}", "{path: /a}, {path: /b}"),
+        (
+            POSTGRES,
+            "'16.1'}",
+            "'16.1'}, env: {TZ: UTC}, probes: {liveness: {enabled: true}}",
+        ),
+        (POSTGRES, "db:", "backup: {enabled: true, bucket: copies}, db:"),
+        (POSTGRES, "db:", "web: {workers: 4}, db:"),
         (POSTGRES, "16.1", "16.2"),
         (POSTGRES, "1Gi", "2Gi"),
         (&POSTGRES.replace("db", "initContainer"), "16", "17"),
@@ -193,7 +220,8 @@ fn only_a_release_with_data_must_keep_its_name_and_stay() {
 fn a_values_file_is_read_whatever_installs_the_chart() {
     let flux = release("app", "valuesFrom: [{kind: ConfigMap, name: shop}]");
     let generator = "resources: [release.yaml]\nconfigMapGenerator: [{name: shop, files: [values.yaml]}]\n";
-    let argo = format!("{APPLICATION}  sources: [{{chart: app, helm: {{valueFiles: [$git/k8s/values.yaml]}}}}]\n");
+    let sources = "[{ref: git}, {chart: app, helm: {valueFiles: [$git/k8s/values.yaml]}}]";
+    let argo = format!("{APPLICATION}  sources: {sources}\n");
     let inflated = "helmCharts: [{name: app, valuesFile: values.yaml}]\n";
     for mut files in [
         vec![(FILE, flux.as_str()), ("k8s/kustomization.yaml", generator)],
@@ -210,6 +238,18 @@ fn a_values_file_is_read_whatever_installs_the_chart() {
         shell.write("k8s/values.yaml", "persistence: [");
         gate(&shell, "").exits(2);
     }
+}
+
+#[test]
+fn a_single_value_may_come_from_a_config_map() {
+    let from = "valuesFrom: [{kind: ConfigMap, name: shop, valuesKey: keeps, targetPath: persistence.enabled}]";
+    let settings = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shop, namespace: shop}\ndata: {keeps: 'true'}\n";
+    let shell = committed(&[(FILE, &release("app", from)), ("k8s/settings.yaml", settings)]);
+    shell.write("k8s/settings.yaml", &settings.replace("true", "false"));
+    gate(&shell, "")
+        .exits(1)
+        .prints("k8s/settings.yaml:4")
+        .prints("values.persistence.enabled");
 }
 
 #[test]
@@ -267,7 +307,7 @@ fn the_chart_of_a_datastore_must_keep_its_instances() {
     let values = "pause: false, replsets: {rs0: {size: 3}}, mongos: {size: 2}";
     check_edit("psmdb-db", values, ["false", "true"], 1, "is paused");
     check_edit("psmdb-db", values, ["3", "1"], 1, "only one instance");
-    check_edit("psmdb-db", values, ["2", "1"], 0, "only its values");
+    check_edit("psmdb-db", values, ["2", "3"], 0, "only its values");
     check_edit("app", values, ["false", "true"], 0, "only its values");
 }
 

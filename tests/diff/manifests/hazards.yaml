@@ -2,6 +2,7 @@
 #
 # Each key of `objects` is a file below k8s/. A case commits the files in `with`, after the edits in `given`. It then
 # makes the edits in `edit` and deletes the files in `remove`. An edit is `OLD => NEW`, and applies to all files.
+# The risk `review` stands for a change to data that hagen does not know to be harmless.
 # `says` is a part of the report, and `at` is a part of the line that the most dangerous difference points at.
 objects:
   app/claim: |
@@ -235,6 +236,44 @@ objects:
         save 60 1
         maxmemory-policy noeviction
         loglevel notice
+  app/service: |
+    apiVersion: v1
+    kind: Service
+    metadata: {name: ledger, namespace: shop}
+    spec: {selector: {app: ledger}, ports: [{port: 5432}]}
+  app/policy: |
+    apiVersion: networking.k8s.io/v1
+    kind: NetworkPolicy
+    metadata: {name: orders, namespace: shop}
+    spec:
+      podSelector: {matchLabels: {cnpg.io/cluster: orders}}
+      ingress: [{from: [{podSelector: {matchLabels: {app: web}}}]}]
+  app/mariadb: |
+    apiVersion: k8s.mariadb.com/v1alpha1
+    kind: MariaDB
+    metadata: {name: wiki, namespace: shop}
+    spec:
+      storage: {size: 10Gi}
+      resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 4Gi}}
+      myCnf: |
+        # Tuned for 4Gi
+        innodb_buffer_pool_size=1G
+        max_connections=100
+  app/restic: |
+    apiVersion: batch/v1
+    kind: CronJob
+    metadata: {name: offsite, namespace: shop}
+    spec:
+      schedule: 0 4 * * *
+      jobTemplate:
+        spec:
+          template:
+            spec:
+              containers:
+                - name: main
+                  image: restic/restic:0.18.0
+                  args: [forget, --keep-daily, "7", --keep-yearly, "3"]
+              volumes: [{name: data, hostPath: {path: /srv/data}}]
   sample: |
     {apiVersion: v1, kind: Secret, metadata: {name: restic, namespace: shop}}
   flux: |
@@ -309,7 +348,7 @@ workloads:
   - {with: postgres, edit: ["16.8 => 17.5", "15.1 => 15.2"], risk: outage, at: "17.5"}
   - {with: postgres, edit: ["16.8 => 16.9", "15.1 => 18.1"], risk: rolling-restart}
   - {with: postgres, edit: ["TZ, value: UTC => PGDATA, value: /var/lib/postgresql/data/new"], risk: data-loss}
-  - {with: postgres, edit: ["TZ, value: UTC => PGDATA, value: /var/lib/postgresql/data"], risk: rolling-restart}
+  - {with: postgres, edit: ["TZ, value: UTC => PGDATA, value: /var/lib/postgresql/data"], risk: review}
   - {with: postgres, edit: ["5Gi => 8Gi"], risk: recreate, at: 8Gi}
   - {with: postgres, edit: ["serviceName: ledger => serviceName: other"], risk: recreate}
   - {with: postgres, edit: ["replicas: 3 => replicas: 2"], risk: failover}
@@ -380,15 +419,15 @@ backups:
   - {with: schedule, given: *edb, remove: schedule, risk: data-loss}
   - {with: dump, given: ["batch/v1 => argoproj.io/v1alpha1", "CronJob => CronWorkflow", "nightly => db-backup"], remove: dump, risk: data-loss}
   - {with: web, given: ["DB_HOST, value: orders-rw => USE_WALG_BACKUP, value: 'true'"], edit: ["true => false"], risk: data-loss}
-  - {with: web, given: ["DB_HOST, value: orders-rw => SKIP_BACKUP, value: 'true'"], edit: ["true => false"], risk: rolling-restart}
+  - {with: web, given: ["DB_HOST, value: orders-rw => SKIP_BACKUP, value: 'true'"], edit: ["true => false"], risk: review}
   - with: cluster
     given: ["enabled: true => enabled: false", "  plugins =>   backup: {retentionPolicy: 30d, barmanObjectStore: {destinationPath: 's3://a'}}\n  plugins"]
     edit: ["30d => 7d"]
     risk: data-loss
-    says: "`spec.backup.retentionPolicy`: the retention is shorter"
+    says: the retention is shorter
   - {with: dump, given: ["0 2 * * * => '@daily-random'"], edit: ["daily => weekly"], risk: data-loss}
   - {with: dump, given: ["pg_dump, -f, /out/all.sql => sh, -c, 'pg_dump -f /a.sql; aws s3 cp /a.sql s3://b/'"], edit: ["; aws s3 cp /a.sql s3://b/ => "], risk: data-loss, says: no longer uploaded}
-  - {with: dump, given: ["pg_dump, -f, /out/all.sql => sh, -c, 'pg_dump -f /a.sql; aws s3 cp /a.sql s3://b/'"], edit: ["'pg_dump => 'mysqldump x > /b.sql; pg_dump"], risk: reload}
+  - {with: dump, given: ["pg_dump, -f, /out/all.sql => sh, -c, 'pg_dump -f /a.sql; aws s3 cp /a.sql s3://b/'"], edit: ["'pg_dump => 'mysqldump x > /b.sql; pg_dump"], risk: review}
   - with: dump
     given:
       - "pg_dump, -f, /out/all.sql] => sh, -c, 'pg_dump -f /out/a.sql; find /out -mtime +30 -delete'], volumeMounts: [{name: out, mountPath: /out}]"
@@ -403,15 +442,15 @@ backups:
     risk: data-loss
     says: retention is shorter
   - {with: dump, given: *newest, edit: ["claimName: dumps => claimName: data"], risk: data-loss}
-  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 | xargs rm -f => aws s3 cp /out/a.sql s3://b/"], risk: reload}
+  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 | xargs rm -f => aws s3 cp /out/a.sql s3://b/"], risk: review}
   - {with: dump, given: *newest, edit: ["+8 => +31"], risk: reload}
   - {with: dump, given: *newest, edit: ["0 2 * * * => 0 2,14 * * *"], risk: reload}
   - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 => cd /out; ls | head -n -3"], risk: data-loss}
-  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 => ls -t /tmp/*.log | tail -n +2"], risk: reload}
+  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 => ls -t /tmp/*.log | tail -n +2"], risk: review}
   - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 | xargs rm -f => find /out -mtime +1 -delete"], risk: data-loss}
-  - {with: dump, given: *newest, edit: ["+8 => +$KEEP"], risk: data-loss, says: cannot tell which dumps}
-  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 | xargs rm -f => find /out -mtime -30 -delete"], risk: data-loss, says: cannot tell which dumps}
-  - {with: dump, given: *newest, edit: ["xargs rm -f => xargs rm -f; find /out -mtime -1 | grep sql"], risk: reload}
+  - {with: dump, given: *newest, edit: ["+8 => +$KEEP"], risk: review}
+  - {with: dump, given: *newest, edit: ["ls -t /out/*.sql | tail -n +8 | xargs rm -f => find /out -mtime -30 -delete"], risk: review}
+  - {with: dump, given: *newest, edit: ["xargs rm -f => xargs rm -f; find /out -mtime -1 | grep sql"], risk: review}
   - with: dump
     given: &computed
       - "pg_dump, -f, /out/all.sql] => sh, -c, 'N=14; pg_dump -f /out/a.sql; ls -t /out | tail -n +$((N+1)) | xargs rm -f'], volumeMounts: [{name: out, mountPath: /out}]"
@@ -419,46 +458,46 @@ backups:
     edit: ["N=14 => N=2"]
     risk: data-loss
     says: retention is shorter
-  - {with: dump, given: *computed, edit: ["N=14 => N=30"], risk: reload}
-  - {with: dump, given: *computed, edit: ["N+1 =>  2 * $N - 13 "], risk: reload}
+  - {with: dump, given: *computed, edit: ["N=14 => N=30"], risk: review}
+  - {with: dump, given: *computed, edit: ["N+1 =>  2 * $N - 13 "], risk: review}
   - {with: dump, given: *computed, edit: ["N+1 =>  2 * $N - 14 "], risk: data-loss, says: retention is shorter}
-  - {with: dump, given: *computed, edit: ["N+1 => N/2"], risk: data-loss, says: cannot tell which dumps}
+  - {with: dump, given: *computed, edit: ["N+1 => N/2"], risk: review}
   - with: dump
     given:
       - "pg_dump, -f, /out/all.sql] => sh, -c, 'pg_dump -f /out/a.sql; find /out -mtime +$DAYS -delete'], volumeMounts: [{name: out, mountPath: /out}]"
       - "containers: => volumes: [{name: out, persistentVolumeClaim: {claimName: dumps}}]\n          containers:"
     edit: ["pg_dump -f => pg_dump -Fc -f"]
-    risk: reload
+    risk: review
   - {with: dump, given: &one ["/out/all.sql => /out/all.sql, -U, app, -vF, c, shop"], edit: ["c, shop => c, postgres"], risk: data-loss, says: no longer covers, at: command}
-  - {with: dump, given: *one, edit: ["-U, app, -vF, c, shop => --username, backup, -Fd, --dbname=shop"], risk: reload}
-  - {with: dump, given: *one, edit: ["c, shop => c, 'postgresql://app:a/b@db:5432/shop?sslmode=require'"], risk: reload}
+  - {with: dump, given: *one, edit: ["-U, app, -vF, c, shop => --username, backup, -Fd, --dbname=shop"], risk: review}
+  - {with: dump, given: *one, edit: ["c, shop => c, 'postgresql://app:a/b@db:5432/shop?sslmode=require'"], risk: review}
   - {with: dump, given: *one, edit: ["c, shop => c, 'postgresql://app@db/postgres'"], risk: data-loss}
-  - {with: dump, given: *one, edit: ["c, shop => c, -d, 'host=db dbname=shop'"], risk: reload}
-  - {with: dump, given: *one, edit: ["c, shop] => c], env: [{name: PGDATABASE, value: shop}]"], risk: reload}
+  - {with: dump, given: *one, edit: ["c, shop => c, -d, 'host=db dbname=shop'"], risk: review}
+  - {with: dump, given: *one, edit: ["c, shop] => c], env: [{name: PGDATABASE, value: shop}]"], risk: review}
   - {with: dump, given: *one, edit: ["c, shop] => c], env: [{name: PGDATABASE, value: postgres}]"], risk: data-loss}
-  - {with: dump, given: *one, edit: ["c, shop] => c], envFrom: [{secretRef: {name: db}}]"], risk: reload}
+  - {with: dump, given: *one, edit: ["c, shop] => c], envFrom: [{secretRef: {name: db}}]"], risk: review}
   - {with: dump, given: *one, edit: ["c, shop => c, --schema-only, shop"], risk: data-loss}
-  - {with: dump, given: *one, edit: ["pg_dump, => pg_dumpall,", ", -vF, c, shop => "], risk: reload}
+  - {with: dump, given: *one, edit: ["pg_dump, => pg_dumpall,", ", -vF, c, shop => "], risk: review}
   - {with: dump, given: ["pg_dump, => pg_dumpall,"], edit: ["pg_dumpall, => pg_dump, -d, shop,"], risk: data-loss}
   - with: dump
     given: &two ["pg_dump, -f, /out/all.sql => sh, -c, 'pg_dump shop | aws s3 cp - s3://b/1; pg_dump crm | aws s3 cp - s3://b/2'"]
     edit: ["; pg_dump crm | aws s3 cp - s3://b/2 => "]
     risk: data-loss
   - {with: dump, given: *two, edit: ["| aws s3 cp - s3://b/1 => > /1.sql", "| aws s3 cp - s3://b/2 => > /2.sql"], risk: data-loss, says: no longer uploaded}
-  - {with: dump, given: *two, edit: ["pg_dump shop => pg_dump -Fc crm", "; pg_dump crm => ; pg_dump -Fc shop"], risk: reload}
-  - {with: dump, given: *two, edit: ["'pg_dump shop => 'for db in shop crm; do pg_dump $db", "pg_dump crm | aws s3 cp - s3://b/2 => done"], risk: reload}
+  - {with: dump, given: *two, edit: ["pg_dump shop => pg_dump -Fc crm", "; pg_dump crm => ; pg_dump -Fc shop"], risk: review}
+  - {with: dump, given: *two, edit: ["'pg_dump shop => 'for db in shop crm; do pg_dump $db", "pg_dump crm | aws s3 cp - s3://b/2 => done"], risk: review}
   - with: dump
     given: &listed ["pg_dump, -f, /out/all.sql => sh, -c, 'mysqldump -u root -pSecret --databases shop crm > /out/a.sql'"]
     edit: ["shop crm => shop"]
     risk: data-loss
   - {with: dump, given: *listed, edit: ["--databases shop => shop"], risk: data-loss}
-  - {with: dump, given: *listed, edit: ["--databases shop crm => --single-transaction -A"], risk: reload}
-  - {with: dump, given: *listed, edit: ["-u root -pSecret --databases shop crm => --user backup -B -pSecret crm shop"], risk: reload}
-  - {with: dump, given: *listed, edit: ["--databases shop crm => $OPTIONS shop"], risk: reload}
+  - {with: dump, given: *listed, edit: ["--databases shop crm => --single-transaction -A"], risk: review}
+  - {with: dump, given: *listed, edit: ["-u root -pSecret --databases shop crm => --user backup -B -pSecret crm shop"], risk: review}
+  - {with: dump, given: *listed, edit: ["--databases shop crm => $OPTIONS shop"], risk: review}
   - {with: dump, given: ["pg_dump, -f => mongodump, --db=shop, -o"], edit: ["--db=shop => --db=admin"], risk: data-loss}
   - {with: dump, given: &uri ["pg_dump, -f => mongodump, '--uri=mongodb://db/shop', -o"], edit: ["db/shop => db/admin"], risk: data-loss}
-  - {with: dump, given: *uri, edit: ["'--uri=mongodb://db/shop' => --db=shop"], risk: reload}
-  - {with: dump, given: *uri, edit: ["db/shop => db/?authSource=admin"], risk: reload}
+  - {with: dump, given: *uri, edit: ["'--uri=mongodb://db/shop' => --db=shop"], risk: review}
+  - {with: dump, given: *uri, edit: ["db/shop => db/?authSource=admin"], risk: review}
   - with: dump script
     given: &mounted
       - "pg_dump, -f, /out/all.sql] => sh, /s/run.sh], envFrom: [{configMapRef: {name: script}}], volumeMounts: [{name: s, mountPath: /s}]"
@@ -467,20 +506,20 @@ backups:
     risk: data-loss
     says: no longer covers
     at: echo skipped
-  - {with: dump script, given: *mounted, edit: ["pg_dump crm => pg_dump -Fc crm"], risk: reload}
-  - {with: dump script, edit: ["pg_dump crm | aws s3 cp - s3://b/1 => echo skipped"], risk: reload}
+  - {with: dump script, given: *mounted, edit: ["pg_dump crm => pg_dump -Fc crm"], risk: review}
+  - {with: dump script, edit: ["pg_dump crm | aws s3 cp - s3://b/1 => echo skipped"], risk: review}
   - with: dump script
     given: ["all.sql] => all.sql], envFrom: [{configMapRef: {name: script}}]"]
     edit: ["billing => postgres"]
     risk: data-loss
     says: no longer covers
     at: PGDATABASE
-  - {with: dump, given: &named ["postgres:16.8 => example.com/db-backup:1.0"], edit: ["pg_dump, -f => echo, -f"], risk: data-loss, says: no longer finds a dump}
+  - {with: dump, given: &named ["postgres:16.8 => example.com/db-backup:1.0"], edit: ["pg_dump, -f => echo, -f"], risk: review}
   - {with: dump, given: *named, edit: ["db-backup:1.0 => db-backup:1.1"], risk: reload}
   - {with: dump script, given: *mounted, remove: script, risk: data-loss, says: no longer taken}
   - {with: dump script, given: *mounted, edit: ["postgres:16.8 => postgres:16.9"], remove: script, risk: data-loss}
   - {with: dump script, given: ["all.sql] => all.sql], envFrom: [{configMapRef: {name: script}}]"], remove: script, risk: data-loss}
-  - {with: dump script, given: ["all.sql] => all.sql, crm], envFrom: [{configMapRef: {name: script, optional: true}}]"], remove: script, risk: reload}
+  - {with: dump script, given: ["all.sql] => all.sql, crm], envFrom: [{configMapRef: {name: script, optional: true}}]"], remove: script, risk: data-loss, says: still reads this ConfigMap}
   - {with: dump script, remove: script, risk: reload}
   - {with: web, given: &days ["DB_HOST, value: orders-rw => BACKUP_KEEP_DAYS, value: '30'"], edit: ["30 => 7"], risk: data-loss}
   - {with: web, given: *days, edit: ["30 => 4w"], risk: data-loss, says: cannot compare the two retentions}
@@ -596,9 +635,58 @@ servers:
   - {with: redis redis-conf, edit: ["noeviction => allkeys-lru"], risk: data-loss}
   - {with: redis redis-conf, given: ["noeviction => allkeys-lru"], edit: ["lru => lfu"], risk: reload}
   - {with: redis redis-conf, edit: &flag ["--port => --appendonly, 'yes', --port"], risk: data-loss, at: args}
-  - {with: redis redis-conf, given: *appends, edit: *flag, risk: rolling-restart}
+  - {with: redis redis-conf, given: *appends, edit: *flag, risk: review}
   - {with: redis redis-conf, edit: ["--port => --dir, /tmp, --port"], risk: data-loss}
-  - {with: redis redis-conf, edit: ["--port => --dir, /data, --port"], risk: rolling-restart}
+  - {with: redis redis-conf, edit: ["--port => --dir, /data, --port"], risk: review}
   - {with: zalando, edit: ["mode: true => mode: true, maximum_lag_on_failover: 999999999"], risk: data-loss, at: patroni}
   - {with: zalando, edit: ['"16" => "16", parameters: {fsync: "off"}'], risk: data-loss, says: corrupt}
   - {with: zalando, edit: ["mode: true => mode: true, failsafe_mode: true, ttl: 60"], risk: reload}
+
+unknown:
+  - {with: mariadb, edit: ["max_connections=100 => max_connections=100\n    sync_binlog=0"], risk: review, says: "`spec.myCnf`"}
+  - {with: mariadb, edit: ["memory: 4Gi => memory: 3Gi"], risk: review, at: limits}
+  - {with: mariadb, edit: ["size=1G => size=8G"], risk: review}
+  - {with: mariadb, edit: ["  storage =>   image: mariadb:10.6\n  storage"], risk: review, at: image}
+  - {with: mariadb, edit: ["size=1G => size=2G", "=100 => =200", "Tuned => Made"], risk: reload}
+  - {with: mariadb, edit: ["10Gi => 20Gi", "500m => 200m", "2Gi => 1Gi", "memory: 4Gi => memory: 8Gi"], risk: reload}
+  - {with: mariadb, edit: ["  storage =>   metrics: {enabled: true}\n  storage"], risk: reload}
+  - {with: restic, edit: [', --keep-yearly, "3" => '], risk: review, at: args}
+  - {with: restic, edit: ['"7" => "0"'], risk: review}
+  - {with: restic, edit: ["/srv/data => /srv/data/logs"], risk: review, at: volumes}
+  - {with: restic, edit: ["0.18.0 => 0.17.0"], risk: review}
+  - {with: restic, edit: ['"7" => "14"', "0.18.0 => 1.0.0", "0 4 => 30 5"], risk: reload}
+  - {with: postgres, edit: ["TZ, value: UTC => POSTGRES_DB, value: other"], risk: review}
+  - {with: postgres, edit: ["postgres:16.8 => bitnami/postgresql:16.8"], risk: review}
+  - {with: postgres, edit: ["postgres:16.8 => mirror.example.com/library/postgres:16.7", "UTC => CET"], risk: rolling-restart}
+  - {with: postgres, edit: ["          env =>           readinessProbe: {tcpSocket: {port: 5432}}\n          env"], risk: rolling-restart}
+  - {with: postgres, given: ["replicas: 3 => replicas: 1"], edit: ["replicas: 1 => replicas: 2"], risk: data-loss, says: "separate, empty"}
+  - {with: postgres, edit: ["replicas: 3 => replicas: 5"], risk: reload}
+  - {with: postgres service, edit: ["{selector: {app: ledger} => {selector: {app: other}"], risk: review}
+  - {with: postgres service, edit: ["5432}] => 5432}, {port: 9187}]"], risk: reload}
+  - {with: postgres service, remove: service, risk: data-loss, says: selects the pods of a datastore}
+  - {with: service, edit: ["app: ledger => app: other"], risk: rolling-restart}
+  - {with: cluster, edit: ["  plugins =>   replica: {enabled: true, source: other}\n  plugins"], risk: review}
+  - {with: cluster, edit: ['"100" => "50"'], risk: review}
+  - {with: cluster, edit: ['"100" => "100", work_mem: 8MB'], risk: reload}
+  - {with: redis redis-conf, edit: ["notice => notice\n    unknown-setting 1"], risk: data-loss, says: does not know the effect}
+  - {with: claim, edit: ["guard: none => k8up.io/backup: 'false'"], risk: review}
+  - {with: claim, edit: ["guard: none => k8up.io/backup: 'true'"], risk: metadata}
+  - {with: claim, given: ["guard: none => example.com/backup: daily"], edit: ["example.com/backup: daily => a: b"], risk: review}
+  - {with: web, edit: ["Path: /srv => Path: /srv, readOnly: true"], risk: review}
+  - {with: web, edit: ["          env =>           args: [rm, -rf, /srv]\n          env"], risk: review}
+  - {with: web, edit: ["          env =>           args: [--workers, '4']\n          env"], risk: rolling-restart}
+  - {with: web claim, given: ["replicas: 3 => replicas: 1"], edit: ["replicas: 1 => replicas: 2"], risk: data-loss, says: a second pod}
+  - {with: claim flux, edit: ["prune: true => prune: true\n  suspend: true"], risk: review}
+  - {with: job flux, edit: ["prune: true => prune: true\n  suspend: true"], risk: reload}
+  - {with: claim flux, edit: ["prune: true => prune: true\n  interval: 1h\n  dependsOn: [{name: other}]"], risk: reload}
+  - {with: claim argo, edit: ["  destination =>   syncPolicy: {automated: {prune: true}}\n  destination"], risk: review}
+  - {with: claim argo, edit: ["  destination =>   syncPolicy: {syncOptions: [ServerSideApply=true]}\n  destination"], risk: reload}
+  - {with: cluster policy, edit: ["app: web => app: site"], risk: review}
+  - {with: cluster policy, edit: ["from: [ => from: [{podSelector: {matchLabels: {app: site}}}, "], risk: reload}
+  - {with: web, given: ["example.com/web:1.4.0 => example.com/shop-postgres:1"], edit: ["DB_HOST => PGPORT"], risk: review}
+  - with: dump script
+    given:
+      - 'postgres:16.8", command: [pg_dump, -f, /out/all.sql] => example.com/saver:1", envFrom: [{configMapRef: {name: script}}]'
+      - "PGDATABASE: billing => SOURCE: postgres://orders-rw"
+    edit: ["2 * * * => 2 * * 0"]
+    risk: review

@@ -116,13 +116,19 @@ impl<'a> FileReach<'a> {
             return Vec::new();
         }
         let mut above = path.ancestors().take_while(|above| above.starts_with(self.files.top));
-        if let Some(chart) = above.find(|above| is_chart(&old.repository, above)) {
+        let chart = above.find(|above| is_chart(&old.repository, above));
+        let from_top = path.strip_prefix(self.files.top).unwrap_or(path);
+        // The parameters of an ApplicationSet may lie in the directory of the chart that they deploy.
+        let has_parameters = self.parameter_patterns.iter().any(|it| it.is_match(from_top));
+        if let Some(chart) = chart.filter(|_| !has_parameters || name.starts_with("Chart.") || has_word(name, "values"))
+        {
             return self.find_in_chart(chart, path);
         }
 
         let mut targets = Vec::from_iter(self.find_by_content(path));
-        let from_top = path.strip_prefix(self.files.top).unwrap_or(path);
-        if self.parameter_patterns.iter().any(|it| it.is_match(from_top)) {
+        if has_parameters {
+            let texts = chart.map(|chart| self.read_chart(chart));
+            targets.extend(texts.map(|texts| EditTarget::Chart { texts, is_read: false }));
             targets.push(EditTarget::Objects(self.list_below(directory)));
             targets.push(EditTarget::Release(file_name(directory).to_owned()));
         }

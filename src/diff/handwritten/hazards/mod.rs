@@ -1,5 +1,6 @@
 //! Compares the two versions of an object as a whole, and finds the changes that endanger data or stop a service.
 
+mod autoscalers;
 mod guards;
 mod mounts;
 mod servers;
@@ -11,6 +12,7 @@ use super::environment::IndexedEnvironment;
 use super::fields::ObjectHazard;
 use super::replacement::find_forced_chart;
 use super::sides::ManifestObject;
+pub(super) use servers::has_patroni_settings;
 
 pub(super) fn find_hazards(
     environment: &IndexedEnvironment<'_>,
@@ -19,6 +21,8 @@ pub(super) fn find_hazards(
 ) -> Vec<ObjectHazard> {
     let mut hazards = volumes::compare_volumes(environment, old, new);
     hazards.extend(workloads::compare_workloads(&old.value, &new.value));
+    hazards.extend(autoscalers::find_released_replicas(environment, &old.value, &new.value));
+    hazards.extend(workloads::find_second_writer(environment, &old.value, &new.value));
     hazards.extend(mounts::find_moved_mount(environment, &old.value, &new.value));
     hazards.extend(stores::compare_stores(old, &new.value));
     hazards.extend(servers::compare_servers(environment, &old.value, &new.value));

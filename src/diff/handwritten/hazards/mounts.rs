@@ -66,7 +66,17 @@ impl<'a> MountingContainer<'a> {
         }
         let claim = old.claim;
         let mut added = self.mounts.iter().filter(|mount| mount.claim == claim);
-        let new = added.find(|mount| !former.mounts.iter().any(|known| known.agrees_with(mount)))?;
+        let Some(new) = added.find(|mount| !former.mounts.iter().any(|known| known.agrees_with(mount))) else {
+            let why = format!(
+                "`{}` is no longer on the PVC `{claim}`, so its files may be lost",
+                old.path
+            );
+            return self
+                .mounts
+                .iter()
+                .any(|mount| mount.claim == claim)
+                .then(|| RiskRating::unrated(why));
+        };
 
         let why = if Path::new(new.directory) != Path::new(old.directory) {
             format!("the container sees another directory of the PVC `{claim}`, which may lack its data")

@@ -27,6 +27,10 @@ pub(super) fn compare_servers(environment: &IndexedEnvironment<'_>, old: &Value,
     Some(ObjectHazard::new(&POD_FIELDS, rating))
 }
 
+pub(crate) fn has_patroni_settings(object: &Value) -> bool {
+    read_patroni_settings(object).is_some()
+}
+
 /// The dynamic configuration that the operators of Zalando, Crunchy and Percona pass on to Patroni.
 fn read_patroni_settings(object: &Value) -> Option<Value> {
     let (patroni, parameters) = match group_and_kind(object) {

@@ -10,9 +10,8 @@ use similar::{Algorithm, DiffTag, capture_diff_slices};
 use super::sketch::{is_control, split_actions};
 use crate::diff::Step;
 use crate::diff::handwritten::chart_data::chart_engine;
-use crate::diff::handwritten::harmless::ValueEdit;
+use crate::diff::handwritten::harmless::{DataStake, ValueEdit};
 use crate::diff::handwritten::sides::EditScope;
-use crate::diff::handwritten::stakes::DataStake;
 use crate::knowledge::engines::lists_word;
 use crate::knowledge::keys::has_word;
 
