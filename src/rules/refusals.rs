@@ -36,8 +36,10 @@ pub(crate) fn find_refused_objects(files: &FileSet) -> Vec<RefusedObject<'_>> {
         let Some((object, rule)) = object.zip(rules().find(|id| finding.id == *id)) else {
             continue;
         };
-        // The API server has accepted an object that comes from a cluster.
-        if !(REFUSED_BY_API.contains(&rule) && object.node.at("metadata.uid").is_set()) {
+        // The API server has accepted an object that comes from a cluster, and the schema of a custom resource depends
+        // on the installed version of its operator.
+        let may_be_accepted = object.node.at("metadata.uid").is_set() || object.api_group().contains('.');
+        if !(may_be_accepted && REFUSED_BY_API.contains(&rule)) {
             refused.push(RefusedObject { object, rule, span });
         }
     }

@@ -11,7 +11,7 @@ use crate::assess::time::Time;
 use crate::blueprint::{Blueprint, ItemRef, Service};
 use crate::document::Path;
 use crate::plan::calls::needs_with_fallbacks;
-use crate::plan::wiring::{UnwiredCause, find_wiring_gaps};
+use crate::plan::wiring::{UnwiredCause, WiringGaps, find_wiring_gaps};
 
 /// The entries of every service's `unread`.
 fn list_unread_entries(blueprint: &Blueprint) -> Vec<UnreadReference> {
@@ -48,11 +48,9 @@ fn wiring_reference(service: &Service, field: &Path, reason: String) -> UnreadRe
     }
 }
 
-/// The reasons why services may have other dependencies than their `needs`, and then one entry for each other service
-/// that waits for such a service.
-pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -> Vec<UnreadReference> {
+/// The references that were not followed, and the addresses that lead elsewhere than `needs` says.
+fn list_open_references(blueprint: &Blueprint, gaps: &WiringGaps<'_>) -> Vec<UnreadReference> {
     let mut all = list_unread_entries(blueprint);
-    let gaps = find_wiring_gaps(blueprint);
     for gap in &gaps.stale {
         // Such a client goes wrong only at the cutover. Until then it rightly gets the results of the source.
         if gap.is_source && (gap.is_needed || gap.former.is_some()) {
@@ -63,6 +61,13 @@ pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -
     for gap in gaps.cutover.iter().filter(|gap| gap.misleads_results()) {
         all.push(wiring_reference(gap.service, &gap.at, gap.describe()));
     }
+    all
+}
+
+/// The reasons why services may have other dependencies than their `needs`, and then the entries of their clients.
+pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -> Vec<UnreadReference> {
+    let gaps = find_wiring_gaps(blueprint);
+    let mut all = list_open_references(blueprint, &gaps);
     // Without any address, a service cannot be using another datastore.
     for gap in gaps
         .unwired
@@ -71,7 +76,11 @@ pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -
     {
         all.push(wiring_reference(gap.service, &gap.field(), gap.describe()));
     }
+    add_clients(all, graph)
+}
 
+/// Adds one entry for each other service that waits for one of these services.
+fn add_clients(mut all: Vec<UnreadReference>, graph: &CallGraph) -> Vec<UnreadReference> {
     let mut direct = BTreeSet::new();
     let mut starts = Vec::new();
     let mut fields = Vec::new();
@@ -107,8 +116,10 @@ pub(super) struct UnreadWait {
 }
 
 /// By item. Only the first reason of a service counts.
+///
+/// An entry of `needs` is believed unless an address contradicts it.
 pub(super) fn find_unread_waits(blueprint: &Blueprint, graph: &CallGraph) -> BTreeMap<String, UnreadWait> {
-    let all = find_unread_references(blueprint, graph);
+    let all = add_clients(list_open_references(blueprint, &find_wiring_gaps(blueprint)), graph);
     // The first entry with a field is that of the service to which the field belongs.
     let mut by_field = BTreeMap::new();
     let mut waits = BTreeMap::new();

@@ -44,7 +44,7 @@ fn stateful_set(row: &Value) -> Value {
     let container = json!({
         "name": "etcd",
         "image": "quay.io/coreos/etcd:v3.5.21",
-        "args": ["--initial-cluster=$(MEMBERS)"],
+        "args": [format!("--initial-cluster=a=http://{}-0.peers:2380", row["name"].as_str().unwrap())],
         "volumeMounts": [{"name": "data", "mountPath": "/var/lib/etcd"}],
     });
     let affinity = json!({

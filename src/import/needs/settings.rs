@@ -261,7 +261,7 @@ impl<'a> SettingsReader<'a> {
             .collect();
         found
             .unmatched
-            .retain(|host, _| !own_names.contains(host.as_str()) && *host != workload.name);
+            .retain(|host, _| !own_names.contains(host.as_str()) && !names_own_pod(host, workload));
         for volume in array_or_empty(&workload.pod["volumes"]) {
             if let Some(class) = volume["csi"]["volumeAttributes"]["secretProviderClass"].as_str() {
                 let text = format!("SecretProviderClass {class} supplies files that may contain an address");
@@ -372,4 +372,11 @@ impl<'a> SettingsReader<'a> {
         };
         is_read || is_explained
     }
+}
+
+/// Whether a host is the workload itself, or one of the pods of its StatefulSet, as `etcd-0.etcd` is.
+fn names_own_pod(host: &str, workload: &ImportedWorkload) -> bool {
+    let pod = host.split('.').next().and_then(|label| label.rsplit_once('-'));
+    let is_member = pod.is_some_and(|(set, ordinal)| set == workload.name && ordinal.parse::<u32>().is_ok());
+    host == workload.name || (is_member && workload.kind == "StatefulSet")
 }
