@@ -16,12 +16,16 @@ use crate::kubernetes::tree::ObjectTree;
 
 /// These charts keep the volumes of other applications.
 const STORAGE_CHARTS: &str = "longhorn rook-ceph-cluster";
+/// In such a chart, the settings with these words say where the data is, how many copies it has, and when it is deleted.
+const STORAGE_WORDS: &str = "cleanup count deleting deletion devices dir mon path persistence pools reclaim replica \
+    replicas replicated storage stores systems uninstall version";
 
 pub(super) struct ChartStakes<'a> {
     values: &'a Value,
     /// The paths of the sections that are about data. The innermost one decides.
     sections: Vec<(Vec<Step>, DataStake)>,
     has_volume: bool,
+    is_storage_system: bool,
 }
 
 impl<'a> ChartStakes<'a> {
@@ -31,11 +35,10 @@ impl<'a> ChartStakes<'a> {
             values: &chart.values,
             sections: Vec::new(),
             has_volume: !data.volumes.is_empty(),
+            is_storage_system: lists_word(STORAGE_CHARTS, &chart.name),
         };
         if chart.name == "velero" || names_backup(&chart.name) || names_backup(&chart.release) {
             stakes.sections.push((Vec::new(), DataStake::Backup));
-        } else if lists_word(STORAGE_CHARTS, &chart.name) {
-            stakes.sections.push((Vec::new(), DataStake::Volume));
         }
         for database in data.databases.iter().filter(|path| data.has_storage(path)) {
             stakes.sections.push((database.clone(), DataStake::Datastore));
@@ -93,6 +96,9 @@ impl<'a> ChartStakes<'a> {
             Some((path, _)) if find_off_switch(self.values, path).is_some() => None,
             Some((_, stake)) => Some(*stake),
             None if edit.before == "Retain" => Some(DataStake::Volume),
+            None if self.is_storage_system && edit.names.iter().any(|name| has_word(name, STORAGE_WORDS)) => {
+                Some(DataStake::Volume)
+            }
             None if !self.has_volume => None,
             None if moves_directory(edit) => Some(DataStake::Volume),
             None => application_stake(edit),

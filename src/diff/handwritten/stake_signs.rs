@@ -15,11 +15,22 @@ pub(super) fn runs_copy(container: &Value) -> bool {
     copies_data(&command_line(container).join("\n"))
 }
 
-/// Whether a script speaks of backups, or runs a program that keeps a copy.
+/// Whether a script runs a program that keeps a copy, or has a path such as `/backups`.
 pub(super) fn copies_data(script: &str) -> bool {
+    // Anywhere else, these two words may be prose, or part of the name of a metric.
+    let is_evidence = |word: &&str| {
+        let is_general = ["backup", "snapshot"]
+            .iter()
+            .any(|it| word.to_ascii_lowercase().contains(it));
+        !is_general || word.trim_start_matches(['"', '\'']).starts_with(['/', '$', '.']) || word.contains("://")
+    };
     let mut clues = BackupClues::default();
-    clues.add_text(script);
-    clues.mentions_backup() || clues.has_any("rclone rsync")
+    for line in script.lines().filter(|line| !line.trim_start().starts_with('#')) {
+        line.split_whitespace()
+            .filter(is_evidence)
+            .for_each(|word| clues.add_text(word));
+    }
+    clues.mentions_backup() || clues.has_any("rclone rsync") || script.contains("snapshot save")
 }
 
 pub(super) fn names_backup(name: &str) -> bool {

@@ -161,6 +161,13 @@ fn a_schedule_must_keep_running() {
 }
 
 #[test]
+fn a_storage_system_must_keep_its_copies() {
+    let values = "defaultSettings: {defaultReplicaCount: 3, workers: 2}";
+    check_edit("longhorn", values, ["3", "1"], 1, "endangers the data on a volume");
+    check_edit("longhorn", values, ["2", "1"], 0, "only its values");
+}
+
+#[test]
 fn a_database_chart_has_a_volume_by_default() {
     let values = "image: {tag: 16.1.0}";
     check_edit("postgresql", values, ["16", "17"], 1, "PostgreSQL");

@@ -690,3 +690,5 @@ unknown:
       - "PGDATABASE: billing => SOURCE: postgres://orders-rw"
     edit: ["2 * * * => 2 * * 0"]
     risk: review
+  - {with: dump, given: ["pg_dump, -f => rsync, -a, /in"], edit: ["/in => /in/logs"], risk: review}
+  - {with: dump, given: ["pg_dump, -f => notify, backups are late"], edit: ["late => old"], risk: reload}

@@ -28,7 +28,7 @@ const OBSERVING_KEYS: &str = "console customLivenessProbe customReadinessProbe c
 const HOUSEKEEPING_KEYS: &str = "allowPrivilegeEscalation allowVolumeExpansion automountServiceAccountToken \
     backoffLimit cpu enableServiceLinks failedJobsHistory failedJobsHistoryLimit fsGroupChangePolicy imagePullPolicy \
     imagePullSecrets immediate minReadySeconds priorityClassName progressDeadlineSeconds pullPolicy pullSecrets \
-    restartPolicy revisionHistoryLimit seccompProfile successfulJobsHistory successfulJobsHistoryLimit \
+    restartPolicy revisionHistoryLimit runAsGroup seccompProfile successfulJobsHistory successfulJobsHistoryLimit \
     ttlSecondsAfterFinished";
 /// These settings only decide how fast a backup is, and how large.
 const TRANSFER_KEYS: &str = "compression immediateCheckpoint maxParallel";
