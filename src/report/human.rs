@@ -418,6 +418,7 @@ mod tests {
         let redactions = Redactions {
             refused,
             data: [].into(),
+            repeated: None,
         };
         assert_eq!(
             redact_excerpt(&redactions, 0, text, 0..text.len()),

@@ -1,5 +1,6 @@
 //! Compares the two versions of one object, and gives each changed field its rating and its line.
 
+use std::path::Path;
 use std::rc::Rc;
 
 use serde_json::Value;
@@ -185,6 +186,11 @@ fn rate_variable(object: &ManifestObject, field: &FieldChange) -> Option<RiskRat
         .as_str()
         .filter(|text| !text.contains('\n'))?;
     let after = field.change.after.as_ref()?.as_str()?;
+    // The rules for workloads see the variables that a container sets itself.
+    if variable == "PGDATA" && object.value["kind"] == "ConfigMap" && Path::new(before) != Path::new(after) {
+        let why = "PostgreSQL looks for its data in another place, so it starts without it";
+        return Some(RiskRating::new(Risk::DataLoss, why).by("keep the directory, or move the data first"));
+    }
     if has_word(variable, "backup backups") {
         let ending = turns_backup_off(variable, before, after).then_some("a backup is turned off");
         if let Some(effect) = ending.or_else(|| describe_weaker_backup(variable, before, after)) {

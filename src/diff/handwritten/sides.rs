@@ -180,7 +180,7 @@ pub(crate) enum EditScope {
     Actions,
     /// The items of a Kustomization's `images` that name a datastore.
     StoreImages,
-    /// The lines of a patch that are about volumes, backups or the image of a datastore.
+    /// The lines that are about volumes, backups or the image of a datastore.
     DataSettings,
     /// The lines that decide which Applications an ApplicationSet generates, and from which source.
     Generators,

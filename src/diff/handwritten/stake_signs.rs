@@ -63,7 +63,8 @@ pub(super) fn application_stake(edit: &ValueEdit<'_>) -> Option<DataStake> {
     // The files keep their owner, and only `Recreate` stops the old writer before the new one starts.
     let is_owner = matches!(edit.setting(), "runAsUser" | "fsGroup") && !edit.is_below("initContainers");
     let is_retention = has_word(edit.setting(), "retention");
-    (is_owner || is_retention || edit.before == "Recreate").then_some(DataStake::Volume)
+    let is_key = has_word(edit.setting(), "encryption") && has_word(edit.setting(), "key");
+    (is_owner || is_retention || is_key || edit.before == "Recreate").then_some(DataStake::Volume)
 }
 
 fn deletes_files(command: &Value) -> bool {

@@ -692,3 +692,5 @@ unknown:
     risk: review
   - {with: dump, given: ["pg_dump, -f => rsync, -a, /in"], edit: ["/in => /in/logs"], risk: review}
   - {with: dump, given: ["pg_dump, -f => notify, backups are late"], edit: ["late => old"], risk: reload}
+  - {with: script, given: ["PGDATABASE: billing => PGDATA: /data/a"], edit: ["/data/a => /data/b"], risk: data-loss, says: in another place}
+  - {with: restic, given: ["0.18.0 => 28c0295d"], edit: ["28c0295d => 8dc07c15"], risk: reload}

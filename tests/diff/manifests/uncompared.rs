@@ -47,6 +47,54 @@ fn assert_edit(shell: &Shell, file: &str, [old, new]: [&str; 2], stop: Option<us
 }
 
 #[test]
+fn data_that_no_deployer_lists_may_be_applied_by_hand() {
+    const FILE: &str = "k8s/claim.yaml";
+    let claim = CLAIM.replace(
+        "{resources: {requests: {storage: 10Gi}}}",
+        "\n  resources:\n    requests:\n      storage: 10Gi",
+    );
+    let shell = committed(&[
+        ("k8s/kustomization.yaml", "resources: [namespace.yaml]\n"),
+        (
+            "k8s/namespace.yaml",
+            "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n",
+        ),
+        (FILE, &claim),
+    ]);
+    assert_edit(&shell, FILE, ["10Gi", "5Gi"], Some(7));
+    assert_edit(&shell, FILE, ["10Gi", "20Gi"], None);
+}
+
+#[test]
+fn in_the_template_of_an_application_only_its_volume_counts() {
+    const FILE: &str = "k8s/shop/templates/web.yaml";
+    const TEMPLATE: &str = "\
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ .Release.Name }}
+spec:
+  template:
+    spec:
+      containers:
+        - name: web
+          image: example.com/web:1
+          args: {{ .Values.flags | toJson }}
+          volumeMounts:
+            - name: files
+              mountPath: {{ .Values.home | toJson }}
+      volumes:
+        - name: files
+          persistentVolumeClaim:
+            claimName: uploads
+";
+    let chart = "apiVersion: v2\nname: shop\nversion: 1.0.0\n";
+    let shell = committed(&[("k8s/shop/Chart.yaml", chart), (FILE, TEMPLATE)]);
+    assert_edit(&shell, FILE, [".Values.home", ".Values.root"], Some(14));
+    assert_edit(&shell, FILE, [".Values.flags", ".Values.options"], None);
+}
+
+#[test]
 fn a_replacement_counts_if_its_target_has_data() {
     const LIST: &str = "k8s/kustomization.yaml";
     const OBJECTS: &str = "\

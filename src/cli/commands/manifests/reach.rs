@@ -165,6 +165,10 @@ impl<'a> FileReach<'a> {
             return is_template_name(name).then_some(EditTarget::OwnObjects);
         }
 
+        // Somebody may apply a manifest that no deployer lists.
+        if old.survey.undeployed.contains(path) && new.survey.undeployed.contains(path) {
+            return Some(EditTarget::OwnObjects);
+        }
         // The objects of a deployed manifest were compared, and nothing prunes those of a manifest that nobody lists.
         let is_manifest = |side: &DeployedSide| {
             let is_known = side.survey.deployed.contains(path) || side.survey.undeployed.contains(path);

@@ -38,7 +38,11 @@ fn identify(image: &str) -> [&str; 2] {
 fn follows(before: &str, after: &str, is_server: bool) -> bool {
     let [old_tag, new_tag] = [before, after].map(|image| ImageName::parse(image).tag);
     let engine = KnownEngine::from_image(before);
-    let numbers = |image| engine.map_or_else(|| tag_numbers(image), |engine| release_numbers(engine, image));
+    let numbers = |image| match engine {
+        _ if is_commit(ImageName::parse(image).tag) => Vec::new(),
+        Some(engine) => release_numbers(engine, image),
+        None => tag_numbers(image),
+    };
     let family = engine.map(|engine| engine.family);
     // Every Redis reads the files of all earlier versions.
     let may_change_major = !is_server || family == Some(EngineFamily::Redis);
@@ -54,6 +58,11 @@ fn follows(before: &str, after: &str, is_server: bool) -> bool {
         [[_, old_minor, ..], [_, new_minor, ..]] => new_minor >= old_minor || family == Some(EngineFamily::Postgres),
         [_, _] => true,
     }
+}
+
+/// A hash may begin with digits, which are no version.
+fn is_commit(tag: &str) -> bool {
+    tag.len() >= 7 && tag.chars().all(|c| c.is_ascii_hexdigit()) && tag.contains(char::is_alphabetic)
 }
 
 fn is_floating(tag: &str) -> bool {

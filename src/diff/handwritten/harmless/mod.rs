@@ -34,6 +34,8 @@ const HOUSEKEEPING_KEYS: &str = "allowPrivilegeEscalation allowVolumeExpansion a
 const TRANSFER_KEYS: &str = "compression immediateCheckpoint maxParallel";
 /// Everything below these keys takes effect only while a datastore has no data yet.
 const FIRST_START_KEYS: &str = "initdb initdbScripts";
+/// The endings of the settings that only decide what a log says, without their punctuation.
+const LOG_SETTINGS: &str = "debug logformat loglevel longquerytime slowquerylog timezone verbose";
 /// These lists and maps may get further items.
 const OPEN_KEYS: &str = "advancedMounts buckets databases egress from fromEndpoints globalMounts includedNamespaces \
     ingress pg_hba podAntiAffinity ports repos roles schedule schedules storages to toEndpoints toFQDNs tolerations \
@@ -122,9 +124,7 @@ impl<'a> ValueEdit<'a> {
 
     fn is_without_effect_on_data(&self, stake: DataStake) -> bool {
         let setting = split_words(self.setting()).concat();
-        let is_about_logs = ["loglevel", "logformat", "debug", "verbose", "timezone"]
-            .iter()
-            .any(|end| setting.ends_with(end));
+        let is_about_logs = LOG_SETTINGS.split(' ').any(|end| setting.ends_with(end));
         // A request only places the pod. That of a PVC is its size.
         let is_request = matches!(self.names[..], [.., "requests", name] if name != "storage");
         // The `ingress` of a NetworkPolicy is no route.

@@ -10,7 +10,7 @@ use crate::diff::handwritten::harmless::DataStake;
 use crate::diff::handwritten::index::object_name;
 use crate::diff::handwritten::locate::find_span;
 use crate::diff::handwritten::object_stakes::ObjectStakes;
-use crate::diff::handwritten::pods::read_pod;
+use crate::diff::handwritten::pods::{read_lasting_pod, read_pod};
 use crate::diff::handwritten::releases::takes_backups;
 use crate::diff::handwritten::sides::{ChartTexts, ManifestEnvironment, ManifestObject, UnrenderedChart};
 use crate::diff::{ManifestLine, Step};
@@ -31,14 +31,25 @@ pub(super) struct DataHolder {
     /// A phrase for the report.
     pub name: String,
     pub stake: DataStake,
+    /// Whether it only uses a volume, so that most of its settings have nothing to do with data.
+    pub is_application: bool,
 }
 
 impl DataHolder {
+    fn of(object: &ManifestObject, name: String, stake: DataStake) -> Self {
+        Self {
+            name,
+            stake,
+            is_application: stake == DataStake::Volume && read_lasting_pod(&object.value).is_some(),
+        }
+    }
+
     /// Nothing is known about it, so the strictest rules apply.
     pub(super) fn unknown(phrase: &str) -> Self {
         Self {
             name: phrase.to_owned(),
             stake: DataStake::Datastore,
+            is_application: false,
         }
     }
 }
@@ -69,7 +80,7 @@ fn find_stakes(objects: Vec<ManifestObject>) -> Vec<Option<DataStake>> {
 pub(super) fn find_in_object(object: &ManifestObject) -> Option<DataHolder> {
     let stake = find_stakes(vec![object.clone()]).pop()??;
     let name = format!("`{}`", object_name(&object.value));
-    Some(DataHolder { name, stake })
+    Some(DataHolder::of(object, name, stake))
 }
 
 /// The objects of some templates that hold or protect data.
@@ -82,15 +93,15 @@ pub(super) fn list_sketched_holders<'a>(
     Vec::from_iter(pairs.filter_map(|(sketch, stake)| Some((sketch, stake?))))
 }
 
-/// Of several holders, a datastore has the strictest rules.
+/// Of several holders, a datastore has the strictest rules, and an application the mildest.
 fn choose_holder(holders: impl Iterator<Item = DataHolder>) -> Option<DataHolder> {
-    holders.min_by_key(|holder| holder.stake != DataStake::Datastore)
+    holders.min_by_key(|holder| (holder.stake != DataStake::Datastore, holder.is_application))
 }
 
 fn describe_sketches(holders: &[(SketchedObject<'_>, DataStake)]) -> Option<DataHolder> {
-    choose_holder(holders.iter().map(|(sketch, stake)| DataHolder {
-        name: format!("the {} that it defines", sketch.object.value.text("kind")),
-        stake: *stake,
+    choose_holder(holders.iter().map(|(sketch, stake)| {
+        let name = format!("the {} that it defines", sketch.object.value.text("kind"));
+        DataHolder::of(&sketch.object, name, *stake)
     }))
 }
 
@@ -159,13 +170,11 @@ impl<'a> HolderSearch<'a> {
         let mut holders = Vec::new();
         for environment in self.environments {
             for id in ids.iter().filter(|id| environment.new.objects.contains_key(id)) {
-                let stake = environment
-                    .old
-                    .objects
-                    .get(id)
-                    .and_then(|old| find_stake(environment, old));
-                let name = || format!("`{}`", id.shown());
-                holders.extend(stake.map(|stake| DataHolder { name: name(), stake }));
+                if let Some(old) = environment.old.objects.get(id)
+                    && let Some(stake) = find_stake(environment, old)
+                {
+                    holders.push(DataHolder::of(old, format!("`{}`", id.shown()), stake));
+                }
             }
         }
         choose_holder(holders.into_iter())
@@ -189,7 +198,13 @@ impl<'a> HolderSearch<'a> {
             return None;
         }
         let of_chart = self.charts.entry(Rc::as_ptr(chart));
-        of_chart.or_insert_with(|| find_in_whole_chart(chart)).clone()
+        let holder = of_chart.or_insert_with(|| find_in_whole_chart(chart)).clone()?;
+        // In a chart without a datastore or a backup, a ConfigMap can only configure an application.
+        let is_application = holder.stake == DataStake::Volume && defines_only_config_maps(before);
+        Some(DataHolder {
+            is_application,
+            ..holder
+        })
     }
 
     /// A template that could not be read may make the deployer of any object in the files.
@@ -205,10 +220,20 @@ impl<'a> HolderSearch<'a> {
     }
 }
 
+fn defines_only_config_maps(template: &str) -> bool {
+    let sketches = sketch_objects(template);
+    !sketches.is_empty() && sketches.iter().all(|sketch| sketch.object.value["kind"] == "ConfigMap")
+}
+
 fn find_in_whole_chart(chart: &ChartTexts) -> Option<DataHolder> {
     let holders = list_sketched_holders(chart.templates.iter().map(String::as_str));
     let in_values = || find_chart_stake(&read_values(&chart.name, &chart.default_values));
-    let stake = describe_sketches(&holders).map(|it| it.stake).or_else(in_values)?;
-    let name = format!("the data of the chart `{}`", chart.name);
-    Some(DataHolder { name, stake })
+    // A backup goes before a volume, because it may read any ConfigMap of the chart.
+    let stakes = holders.iter().map(|(_, stake)| *stake);
+    let strictest = stakes.min_by_key(|stake| (*stake != DataStake::Datastore, *stake == DataStake::Volume));
+    Some(DataHolder {
+        name: format!("the data of the chart `{}`", chart.name),
+        stake: strictest.or_else(in_values)?,
+        is_application: false,
+    })
 }

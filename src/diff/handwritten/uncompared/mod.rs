@@ -77,6 +77,9 @@ fn find_doubt(search: &mut HolderSearch<'_>, edit: &UncomparedEdit) -> Option<Da
         EditScope::Effect(line) => line,
         // A file that is no text has no lines that could be harmless.
         _ if edit.texts.iter().all(Option::is_none) => 1,
+        EditScope::AllLines | EditScope::Actions if holder.is_application => {
+            find_doubtful_line([before, after], EditScope::DataSettings, holder.stake)?
+        }
         scope => find_doubtful_line([before, after], scope, holder.stake)?,
     };
     Some(DataDoubt {
