@@ -220,7 +220,8 @@ fn diff_ignores_what_the_operator_writes_and_rates_what_people_change() {
     .lacks("Cluster shop");
     of(&|it| it["spec"]["storage"]["size"] = json!("200Gi")).prints("cannot shrink");
     of(&|it| it["spec"]["imageName"] = json!("ghcr.io/cloudnative-pg/postgresql:15.2")).prints("pg_upgrade");
-    of(&|it| it["spec"]["imageName"] = json!("ghcr.io/cloudnative-pg/postgresql:16.2")).prints("brief-outage");
+    of(&|it| it["spec"]["imageName"] = json!("ghcr.io/cloudnative-pg/postgresql:16.2-standard-trixie"))
+        .prints("brief-outage");
     of(&|it| it["spec"]["bootstrap"] = json!({"recovery": it["spec"]["bootstrap"]["initdb"]}))
         .lacks("data-loss")
         .lacks("recreate");

@@ -40,7 +40,14 @@ impl<'a> ChartStakes<'a> {
         if chart.name == "velero" || names_backup(&chart.name) || names_backup(&chart.release) {
             stakes.sections.push((Vec::new(), DataStake::Backup));
         }
-        for database in data.databases.iter().filter(|path| data.has_storage(path)) {
+        // The templates of a local chart tell more than a name that only ends like that of an engine.
+        let is_local = chart.packages.first().is_some_and(|package| package.is_local);
+        let is_certain = |path: &[Step]| !path.is_empty() || !is_local || chart_engine(&chart.name).is_some();
+        for database in data
+            .databases
+            .iter()
+            .filter(|path| data.has_storage(path) && is_certain(path))
+        {
             stakes.sections.push((database.clone(), DataStake::Datastore));
         }
         for volume in &data.volumes {

@@ -99,7 +99,7 @@ fn an_unlisted_manifest_is_named_and_can_be_compared_by_itself() {
     let claim = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}}\n";
     let shell = committed(&[("k8s/kustomization.yaml", "resources: []\n"), ("k8s/claim.yaml", claim)]);
     shell.edit("k8s/claim.yaml", "name: data", "name: files");
-    gate(&shell, "").exits(0).prints("not compared: k8s/claim.yaml");
+    gate(&shell, "").exits(1).prints("not compared: k8s/claim.yaml");
     shell
         .run("diff --files k8s/claim.yaml --against git:main --max-risk outage")
         .exits(1);

@@ -681,6 +681,7 @@ unknown:
   - {with: claim flux, edit: ["prune: true => prune: true\n  interval: 1h\n  dependsOn: [{name: other}]"], risk: reload}
   - {with: claim argo, edit: ["  destination =>   syncPolicy: {automated: {prune: true}}\n  destination"], risk: review}
   - {with: claim argo, edit: ["  destination =>   syncPolicy: {syncOptions: [ServerSideApply=true]}\n  destination"], risk: reload}
+  - {with: web, given: ["example.com/web:1.4.0 => example.com/peopledb:1"], edit: ["DB_HOST => WORKERS"], risk: rolling-restart}
   - {with: cluster policy, edit: ["app: web => app: site"], risk: review}
   - {with: cluster policy, edit: ["from: [ => from: [{podSelector: {matchLabels: {app: site}}}, "], risk: reload}
   - {with: web, given: ["example.com/web:1.4.0 => example.com/shop-postgres:1"], edit: ["DB_HOST => PGPORT"], risk: review}

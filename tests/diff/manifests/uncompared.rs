@@ -150,6 +150,8 @@ fn a_template_counts_if_its_chart_has_data_and_the_edit_is_not_harmless() {
     assert_edit(&shell, JOB, ["at night", "daily"], None);
     assert_edit(&shell, JOB, ["100m", "200m"], None);
     assert_edit(&shell, ROUTE, ["Release", "Chart"], None);
+    let appended = "end }}\n{{- define \"shop.colour\" }}red{{- end }}\n";
+    assert_edit(&shell, HELPERS, ["end }}\n", appended], None);
     assert_edit(&shell, VALUES, ["red", "blue"], None);
 }
 

@@ -7,7 +7,7 @@ use crate::diff::handwritten::pods::{PersistentServer, read_lasting_pod};
 use crate::diff::handwritten::stake_signs::{application_stake, is_backup_container};
 use crate::knowledge::engines::KnownEngine;
 use crate::knowledge::image::image_program;
-use crate::knowledge::keys::{has_word, split_words};
+use crate::knowledge::keys::{has_word, mentions_store, split_words};
 use crate::kubernetes::data_hints::is_engine_name;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::containers::{WorkloadPod, is_within};
@@ -145,7 +145,7 @@ pub(super) fn container_stake<'a>(pod: &WorkloadPod<'a, Value>, container: &'a V
         let mut servers = PersistentServer::find_all(pod).into_iter();
         servers.any(|server| std::ptr::eq(server.container, container))
     } else {
-        is_named_after_engine(container) && data_mounts(pod, container).next().is_some()
+        is_named_after_engine(pod, container) && data_mounts(pod, container).next().is_some()
     };
     if is_server {
         Some(DataStake::Datastore)
@@ -155,10 +155,15 @@ pub(super) fn container_stake<'a>(pod: &WorkloadPod<'a, Value>, container: &'a V
 }
 
 /// Knows the engines outside the catalog, and the images that people build for themselves, such as `shop-postgres`.
-fn is_named_after_engine(container: &Value) -> bool {
+fn is_named_after_engine(pod: &WorkloadPod<'_, Value>, container: &Value) -> bool {
     const CLIENT_WORDS: &str = "admin client commander console exporter express insight operator proxy ui";
     let program = image_program(container.text("image"));
-    !has_word(program, CLIENT_WORDS) && split_words(program).iter().any(|word| is_engine_name(word))
+    // The names of applications end in `db` too, but those rarely run as a StatefulSet.
+    let is_engine = |word: &String| {
+        let is_certain = pod.kind == "StatefulSet" || !word.ends_with("db") || mentions_store(word);
+        is_engine_name(word) && is_certain
+    };
+    !has_word(program, CLIENT_WORDS) && split_words(program).iter().any(is_engine)
 }
 
 /// The stake of a container whose settings may be those of a datastore: an init container often completes them.

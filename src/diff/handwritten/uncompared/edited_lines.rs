@@ -13,14 +13,14 @@ use crate::diff::handwritten::chart_data::chart_engine;
 use crate::diff::handwritten::harmless::{DataStake, ValueEdit};
 use crate::diff::handwritten::sides::EditScope;
 use crate::knowledge::engines::lists_word;
-use crate::knowledge::keys::has_word;
+use crate::knowledge::keys::{has_word, mentions_store};
 
 /// A longer file is not searched for its edits, which could take minutes.
 const MAX_LINES: usize = 20_000;
 /// A deeper line counts as a sibling of the line above it.
 const MAX_DEPTH: usize = 32;
-const DATA_WORDS: &str = "backup backups claim mount mounts persistence persistent pvc retention stateful storage \
-    suspend volume volumes";
+const DATA_WORDS: &str = "backup backups bucket claim keep mount mounts persistence persistent pgdata pvc retention \
+    stateful storage suspend volume volumes";
 const GENERATING_KEYS: &str = "destination generators goTemplate source sources templatePatch";
 /// These parts of a generator take Applications away.
 const NARROWING_KEYS: &str = "exclude filters selector";
@@ -227,7 +227,8 @@ impl EditedLine<'_> {
             EditScope::StoreImages => self.is_below("images") && self.names_engine(),
             EditScope::DataSettings => {
                 let mut words = self.path.iter().copied().chain(self.values());
-                self.names_engine() || words.any(|text| has_word(text, DATA_WORDS))
+                let names_store = self.path.iter().any(|key| mentions_store(key));
+                self.names_engine() || names_store || words.any(|text| has_word(text, DATA_WORDS))
             }
             EditScope::Generators => {
                 let only_adds = self.before.is_none() && self.is_below("generators") && !self.is_below(NARROWING_KEYS);

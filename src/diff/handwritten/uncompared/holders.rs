@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use serde_json::Value;
+
 use super::sketch::{SketchedObject, sketch_objects};
 use crate::diff::handwritten::chart_data::{ChartData, chart_engine};
 use crate::diff::handwritten::environment::IndexedEnvironment;
@@ -194,13 +196,15 @@ impl<'a> HolderSearch<'a> {
         if !is_read && let Some(deployed) = self.find_behind_deployers(before) {
             return Some(deployed);
         }
-        if !may_reach_chart(before) && (after.is_empty() || !may_reach_chart(after)) {
+        // Nothing that exists uses a helper that is only appended.
+        let only_appends = after.starts_with(before) && sketch_objects(after).is_empty();
+        if only_appends || !may_reach_chart(before) && (after.is_empty() || !may_reach_chart(after)) {
             return None;
         }
         let of_chart = self.charts.entry(Rc::as_ptr(chart));
         let holder = of_chart.or_insert_with(|| find_in_whole_chart(chart)).clone()?;
-        // In a chart without a datastore or a backup, a ConfigMap can only configure an application.
-        let is_application = holder.stake == DataStake::Volume && defines_only_config_maps(before);
+        // Most entries of a ConfigMap that shows no data by itself configure an application.
+        let is_application = defines_only_config_maps(before);
         Some(DataHolder {
             is_application,
             ..holder
@@ -210,7 +214,11 @@ impl<'a> HolderSearch<'a> {
     /// A template that could not be read may make the deployer of any object in the files.
     fn find_behind_deployers(&self, template: &str) -> Option<DataHolder> {
         let mut sketches = sketch_objects(template).into_iter();
-        sketches.find(|sketch| DeployerType::of(&*sketch.object.value).is_some())?;
+        let deployer = sketches.find(|sketch| DeployerType::of(&*sketch.object.value).is_some())?;
+        // A deployer that installs a chart by its name deploys none of the files.
+        if let Some(chart) = find_remote_chart(&deployer.object.value).filter(|_| !has_word(template, VOLUME_WORDS)) {
+            return find_at_address(chart);
+        }
         let has_data = |environment: &IndexedEnvironment<'_>| {
             let mut objects = environment.old.objects.values();
             objects.any(|object| find_stake(environment, object).is_some())
@@ -218,6 +226,14 @@ impl<'a> HolderSearch<'a> {
         let holder = DataHolder::unknown("the data that the deployers of a template deploy");
         self.environments.iter().any(has_data).then_some(holder)
     }
+}
+
+/// The chart of an Application that has no path, if no action decides its name.
+fn find_remote_chart(application: &Value) -> Option<&str> {
+    let spec = &application["spec"];
+    let sources = || spec["sources"].items().iter().chain([&spec["source"]]);
+    let chart = sources().find_map(|source| source["chart"].as_str())?;
+    (!chart.contains("{{") && sources().all(|source| source["path"].is_null())).then_some(chart)
 }
 
 fn defines_only_config_maps(template: &str) -> bool {
