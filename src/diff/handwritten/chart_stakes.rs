@@ -9,7 +9,7 @@ use super::sides::UnrenderedChart;
 use super::stake_signs::{application_stake, is_backup_container, names_backup, runs_copy};
 use super::value_paths::{child_values, last_name, parent_path, path_prefixes, step_name, value_at};
 use crate::diff::Step;
-use crate::knowledge::engines::lists_word;
+use crate::knowledge::engines::{KnownEngine, lists_word};
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::data_hints::{is_class_key, runs_engine_image};
 use crate::kubernetes::tree::ObjectTree;
@@ -73,7 +73,7 @@ impl<'a> ChartStakes<'a> {
             self.sections.push((path.to_vec(), DataStake::Backup));
         } else if is_backup_container(value) || self.is_in_cron_job(path) && runs_copy(value) {
             self.sections.push((self.find_workload(path), DataStake::Backup));
-        } else if self.has_volume && !is_tool && runs_engine_image(value) {
+        } else if (self.has_volume || runs_database(value)) && !is_tool && runs_engine_image(value) {
             self.sections.push((self.find_workload(path), DataStake::Datastore));
         } else if is_nfs_or_node || is_class_key(key) {
             self.sections.push((path.to_vec(), DataStake::Volume));
@@ -124,4 +124,9 @@ impl<'a> ChartStakes<'a> {
 fn moves_directory(edit: &ValueEdit<'_>) -> bool {
     const WORDS: &str = "data database db dir directory folder home storage upload uploads";
     edit.before.text("").starts_with('/') && has_word(edit.setting(), WORDS)
+}
+
+/// A database has a volume, even if the values name it in a way of their own.
+fn runs_database(container: &Value) -> bool {
+    KnownEngine::from_image(container.text("image.repository")).is_some_and(|engine| engine.is_database)
 }

@@ -90,6 +90,12 @@ fn a_change_that_endangers_data_stops() {
             "monthly",
             "endangers the backups",
         ),
+        (
+            "pg: {image: {repository: postgres}, memory: 1Gi}",
+            "1Gi",
+            "64Mi",
+            "endangers the datastore",
+        ),
         ("backup: {paths: [/a, /b]}", ", /b", "", "endangers the backups"),
     ];
     for (values, from, to, expected) in sample(cases, 5) {
