@@ -280,7 +280,9 @@ impl<'a> HostScanner<'a> {
                 text,
                 after: &line[at..],
             };
-            scheme = scheme.filter(|_| gap.is_empty() || gap == "," || gap == ":" && text.parse::<u16>().is_ok());
+            // A URL may list several hosts. In `a=http://one,b=http://two`, the comma ends it.
+            let is_next_host = gap == "," && !word.after.starts_with('=');
+            scheme = scheme.filter(|_| gap.is_empty() || is_next_host || gap == ":" && text.parse::<u16>().is_ok());
             let takes_many = self.key.ends_with(['s', 'S']) || self.meaning == KeyMeaning::Client;
             let is_next_item = gap.contains([',', ':']) || previous == "-" || previous.is_empty();
             if self.has_value && !is_next_item && (!takes_many || gap.contains([';', '|', '&'])) {
