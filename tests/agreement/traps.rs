@@ -118,9 +118,7 @@ fn a_redis_is_a_cache_only_on_evidence() {
         assert!(screen.contains(expected) && !screen.contains("perhaps no"), "{screen}");
     }
 
-    assert_eq!(verdict(&system(EVICTING, "REDIS_URL"), "node-loss", "loss"), "unknown");
-    let named = with_dump(&workload(1, EVICTING, "").replace("name: db", "name: cache"));
-    assert!(first_screen(&named, "").contains("cache Redis cache"));
+    assert!(first_screen(&system(EVICTING, "REDIS_URL"), "").contains("db Redis cache"));
     for server in ["image: redis:7.4", EVICTING] {
         let broker = system(server, "CELERY_BROKER_URL");
         assert_eq!(verdict(&broker, "node-loss", "loss"), "fails", "{server}");
@@ -200,6 +198,16 @@ fn a_reference_that_was_not_followed_leaves_a_lost_node_unknown() {
     let answer = "{apiVersion: hagen.dev/v1, kind: Overlay, services: {db: {adopted: {unread: []}}}}";
     shell.write("facts.yaml", answer);
     assert!(!first_screen(&shell, "--overlay facts.yaml").contains("UNKNOWN"));
+}
+
+#[test]
+fn the_names_of_members_before_their_addresses_are_no_hosts() {
+    let shell = with_dump(&(workload(2, "image: shop/orders:3", "") + &client("MEMBERS", "a=http://db,b=http://db")));
+    let screen = first_screen(&shell, "");
+    assert!(
+        screen.contains("web") && !screen.contains("further dependencies"),
+        "{screen}"
+    );
 }
 
 #[test]

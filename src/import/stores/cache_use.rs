@@ -15,8 +15,8 @@ pub(super) fn record_eviction(spec: &mut DeclaredStore, name: &str) {
 }
 
 /// Records that a server saves nothing that outlives its pod.
-pub(super) fn record_no_persistence(spec: &mut DeclaredStore, name: &str, is_cache: bool) {
-    if is_cache {
+pub(super) fn record_no_persistence(spec: &mut DeclaredStore, name: &str, evicts_any_key: bool) {
+    if evicts_any_key {
         record_eviction(spec, name);
     } else {
         spec.doubts.push(Doubt::Cache);

@@ -6,7 +6,6 @@ use crate::blueprint::raw::{AppendFsync, Persistence};
 use crate::blueprint::units::Duration;
 use crate::import::stores::cache_use::record_no_persistence;
 use crate::import::stores::redis_settings::{LIMIT_LAG, MAX_LAG, MIN_REPLICAS, RejectedDirective, apply_write_limit};
-use crate::knowledge::keys::has_word;
 use crate::scan::containers::{ContainerView, ServerSettings};
 
 /// Redis ignores its snapshot if it starts with `appendonly yes` and finds no append-only file.
@@ -92,9 +91,7 @@ fn read_persistence(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) 
             group.assume(MAY_LOSE_WRITES);
         }
     } else if writer.volumes.len() == writer.data_volumes().len() {
-        // An eviction policy is often copied into a server that has a queue too, so it proves nothing by itself.
-        let is_cache = evicts_any_key(settings) && has_word(writer.service, "cache");
-        record_no_persistence(&mut group.spec, writer.service, is_cache);
+        record_no_persistence(&mut group.spec, writer.service, evicts_any_key(settings));
     }
 }
 
