@@ -40,9 +40,8 @@ impl FieldEdit<'_> {
 }
 
 fn replace_field(node: &mut Node, steps: &[Step], value: Option<&Node>) {
-    let (NodeKind::Map(entries), [Step::Key(key), rest @ ..]) = (&mut node.kind, steps) else {
-        return;
-    };
+    let NodeKind::Map(entries) = &mut node.kind else { return };
+    let [Step::Key(key), rest @ ..] = steps else { return };
     let position = entries.iter().position(|entry| *entry.key == **key);
     match (position, value.filter(|_| rest.is_empty())) {
         (Some(at), _) if !rest.is_empty() => replace_field(&mut entries[at].value, rest, value),
