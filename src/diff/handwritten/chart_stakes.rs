@@ -94,12 +94,25 @@ impl<'a> ChartStakes<'a> {
         if is_alone { parent_path(list) } else { container }.to_vec()
     }
 
-    pub(super) fn stake_of(&self, edit: &ValueEdit<'_>) -> Option<DataStake> {
-        let contains_edit = |path: &[Step]| {
+    /// The stake of an edit that is not known to be harmless.
+    pub(super) fn find_endangered(&self, edit: &ValueEdit<'_>) -> Option<DataStake> {
+        let stake = self.stake_of(edit)?;
+        // The keys above a datastore or a volume only say what its data is for, as in `metrics.postgresql`. A backup
+        // is often known by its name alone, so `prometheusRule.backup` stays an alert.
+        let holders = self.sections_around(edit).filter(|(_, it)| *it != DataStake::Backup);
+        let depth = holders.map(|(path, _)| parent_path(path).len()).max();
+        let is_harmless = edit.skip_names(depth.unwrap_or_default()).is_harmless(stake);
+        (!is_harmless).then_some(stake)
+    }
+
+    fn sections_around(&self, edit: &ValueEdit<'_>) -> impl Iterator<Item = &(Vec<Step>, DataStake)> {
+        self.sections.iter().filter(|(path, _)| {
             path.len() <= edit.names.len() && path.iter().map(step_name).zip(&edit.names).all(|(a, b)| a == *b)
-        };
-        let sections = self.sections.iter().filter(|(path, _)| contains_edit(path));
-        match sections.max_by_key(|(path, _)| path.len()) {
+        })
+    }
+
+    fn stake_of(&self, edit: &ValueEdit<'_>) -> Option<DataStake> {
+        match self.sections_around(edit).max_by_key(|(path, _)| path.len()) {
             Some((path, _)) if find_off_switch(self.values, path).is_some() => None,
             Some((_, stake)) => Some(*stake),
             None if edit.before == "Retain" => Some(DataStake::Volume),

@@ -130,7 +130,8 @@ impl<'a> ValuesComparison<'a> {
     /// The changed values that are about data, and are not known to be harmless.
     fn find_doubts(&self) -> Vec<ValuesHazard> {
         let stakes = ChartStakes::read(self.old);
-        let doubts = DoubtfulEdit::find_all(&[], [&self.old.values, &self.new.values], &|edit| stakes.stake_of(edit));
+        let values = [&*self.old.values, &*self.new.values];
+        let doubts = DoubtfulEdit::find_all(&[], values, &|edit| stakes.find_endangered(edit));
         let is_explained = |path: &[Step]| {
             ConfigVersions::from_field(last_name(path), self.before(path), self.after(path)).is_some()
                 || find_off_switch(&self.old.values, path).is_some()

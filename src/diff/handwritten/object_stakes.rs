@@ -66,7 +66,12 @@ impl<'a> ObjectStakes<'a> {
         }
     }
 
-    pub(super) fn stake_of(&self, edit: &ValueEdit<'_>) -> Option<DataStake> {
+    /// The stake of an edit that is not known to be harmless.
+    pub(super) fn find_endangered(&self, edit: &ValueEdit<'_>) -> Option<DataStake> {
+        self.stake_of(edit).filter(|stake| !edit.is_harmless(*stake))
+    }
+
+    fn stake_of(&self, edit: &ValueEdit<'_>) -> Option<DataStake> {
         match self {
             Self::Whole(stake) => Some(*stake),
             Self::Workload(workload) => workload.stake_of(edit),

@@ -76,7 +76,7 @@ fn request_reviews(
             continue;
         }
         let values = [&field.change.before, &field.change.after].map(|it| it.as_ref().unwrap_or(&Value::Null));
-        let doubts = DoubtfulEdit::find_all(&field.steps, values, &|edit| stakes.stake_of(edit));
+        let doubts = DoubtfulEdit::find_all(&field.steps, values, &|edit| stakes.find_endangered(edit));
         if let Some(doubt) = doubts.first() {
             field.change.graded = doubt.rating();
         }

@@ -15,11 +15,11 @@ pub(super) struct DoubtfulEdit {
 }
 
 impl DoubtfulEdit {
-    /// The innermost changed values below `path` that have data at stake, and are not known to be harmless.
+    /// The innermost changed values below `path` for which `find_endangered` names a stake.
     pub(super) fn find_all(
         path: &[Step],
         [before, after]: [&Value; 2],
-        stake_of: &dyn Fn(&ValueEdit<'_>) -> Option<DataStake>,
+        find_endangered: &dyn Fn(&ValueEdit<'_>) -> Option<DataStake>,
     ) -> Vec<Self> {
         // Items without names are compared by position, so one that is inserted would seem to change the others.
         let is_extended = before[0].is_object() && before.items().iter().all(|item| after.items().contains(item));
@@ -35,7 +35,7 @@ impl DoubtfulEdit {
                 [value_at(before, &below), value_at(after, &below)],
                 added.map(|length| (path.len() + length).saturating_sub(1)),
             );
-            if let Some(stake) = stake_of(&edit).filter(|stake| !edit.is_harmless(*stake)) {
+            if let Some(stake) = find_endangered(&edit) {
                 doubts.push(Self { path: whole, stake });
             }
         }

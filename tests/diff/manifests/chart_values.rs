@@ -104,6 +104,17 @@ fn a_change_that_endangers_data_stops() {
 }
 
 #[test]
+fn a_key_above_a_datastore_makes_no_edit_of_it_harmless() {
+    let values = "metrics: {port: 9187, postgresql: {enabled: true, persistence: {size: 8Gi}, args: [-c, fsync=on], \
+                  metrics: {interval: 30s}}}";
+    check_edit("app", values, ["fsync=on", "fsync=off"], 1, "endangers the datastore");
+    check_edit("app", values, ["8Gi", "8Gi, subPath: b"], 1, "persistence.subPath");
+    for edit in [["30s", "10s"], ["9187", "9188"]] {
+        check_edit("app", values, edit, 0, "only its values");
+    }
+}
+
+#[test]
 fn a_retention_is_compared_in_the_dialect_that_reads_both_values() {
     const SHORTER: (i32, &str) = (1, "are kept for a shorter time");
     const INCOMPARABLE: (i32, &str) = (1, "cannot compare the two retentions");

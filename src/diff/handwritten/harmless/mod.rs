@@ -87,6 +87,15 @@ impl<'a> ValueEdit<'a> {
         self.names.iter().any(|name| lists_word(keys, name))
     }
 
+    /// The same edit without the first `count` names of its path.
+    pub(super) fn skip_names(&self, count: usize) -> Self {
+        Self {
+            names: self.names[count..].to_vec(),
+            added_from: self.added_from.map(|position| position.saturating_sub(count)),
+            ..*self
+        }
+    }
+
     pub(super) fn is_harmless(&self, stake: DataStake) -> bool {
         if self.is_item_name {
             return true;

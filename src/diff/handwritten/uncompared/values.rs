@@ -112,11 +112,11 @@ fn find_printed_edit(chart: &ChartTexts, values: [&Value; 2]) -> Option<Vec<Step
         used.extend(paths.map(|path| (Vec::from_iter(path.split('.')), stake)));
     }
 
-    let stake_of = |edit: &ValueEdit<'_>| {
+    let find_endangered = |edit: &ValueEdit<'_>| {
         let (_, stake) = used.iter().find(|(path, _)| edit.names.starts_with(path))?;
-        Some(*stake)
+        (!edit.is_harmless(*stake)).then_some(*stake)
     };
-    let doubts = DoubtfulEdit::find_all(&[], values, &stake_of);
+    let doubts = DoubtfulEdit::find_all(&[], values, &find_endangered);
     doubts.into_iter().next().map(|doubt| doubt.path)
 }
 
