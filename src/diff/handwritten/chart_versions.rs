@@ -38,12 +38,14 @@ fn compare_database(old: &UnrenderedChart, new: &UnrenderedChart, path: &[Step])
     }
     let before = find_package(old, path)?;
     let after = find_package(new, path)?;
-    if major_version(&before.version)? == major_version(&after.version)? {
+    let old_major = major_version(&before.version)?;
+    let opens_range = !allows_any_major(&before.version) && allows_any_major(&after.version);
+    if !opens_range && old_major == major_version(&after.version)? {
         return None;
     }
 
     let why = format!(
-        "the chart `{}` gets another major version, which may bring another major version of {}; merge the running \
+        "the chart `{}` may get another major version, and with it another major version of {}; merge the running \
          image tag into the values first, then this change",
         after.name, engine.title
     );
@@ -68,6 +70,11 @@ fn find_package<'a>(chart: &'a UnrenderedChart, path: &[Step]) -> Option<&'a Cha
         .skip(1)
         .find(|it| it.name == last_name(&path[..path.len().min(1)]));
     dependency.or(chart.packages.first().filter(|package| !package.is_local))
+}
+
+/// Knows `*` and `>=15.5`.
+fn allows_any_major(range: &str) -> bool {
+    range == "*" || range.starts_with('>') && !range.contains('<')
 }
 
 /// Reads `15.5.20`, `v15`, `15.x` and `~15.5`.

@@ -340,6 +340,9 @@ fn a_major_version_of_a_chart_may_bring_one_of_its_database() {
     for (chart, values, version, status) in [
         ("postgresql", "", "16.0.0", 1),
         ("postgresql", "", "15.6.0", 0),
+        ("postgresql", "", "'*'", 1),
+        ("postgresql", "", "'>=15.5.0'", 1),
+        ("postgresql", "", "'>=15.5.0 <16'", 0),
         ("postgresql", "image: {tag: 16.4.0}", "16.0.0", 0),
         ("postgresql", "primary: {persistence: {enabled: false}}", "16.0.0", 0),
         ("app", "", "16.0.0", 0),
