@@ -310,3 +310,16 @@ fn a_patch_that_deletes_network_policies_blocks_no_new_application() {
         shell.run(FILES).exits(status);
     }
 }
+
+#[test]
+fn a_change_to_a_repository_of_charts_is_listed_as_not_checked() {
+    let shell = commit(&[
+        ("k8s/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n"),
+        ("k8s/values.yaml", "replicas: 2\n"),
+        ("k8s/templates/web.yaml", "replicas: {{ .Values.replicas }}\n"),
+    ]);
+    shell.edit("k8s/values.yaml", "2", "3");
+    let printed = shell.run("check --files k8s --since HEAD").exits(0).err;
+    assert!(printed.contains("not checked: 1 Helm chart"), "{printed}");
+    shell.run("check --files k8s").exits(2);
+}

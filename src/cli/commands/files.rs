@@ -49,7 +49,9 @@ pub(super) fn check_paths(
         .map(|revision| InputHistory::read(revision, &args.from))
         .transpose()?;
     let former = since.as_ref().map(|since| collect_at_revision(since, args, &collected));
-    let may_be_nothing = args.changed || args.from.iter().all(|path| args.excluded.has(path));
+    // `diff --files` rates a change to a chart, so a pull request goes on and lists the chart as not checked.
+    let is_change_of_charts = since.is_some() && !collected.charts.is_empty();
+    let may_be_nothing = args.changed || is_change_of_charts || args.from.iter().all(|path| args.excluded.has(path));
     // Both revisions share the runner, so a build whose files did not change runs once.
     let runner = BuildRunner::new(args.build_timeout);
     let check = FileCheck {
