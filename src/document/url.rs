@@ -46,6 +46,21 @@ impl<'a> UrlParts<'a> {
     }
 }
 
+/// The host and path of a repository, which are the same for its HTTPS and SSH addresses. Credentials are left out.
+pub(crate) fn repository_address(url: &str) -> String {
+    let parts = UrlParts::split(url.trim());
+    let rest = parts.rest.split(['?', '#']).next().unwrap_or_default();
+    let rest = rest.rsplit('@').next().unwrap_or_default();
+    let separators: &[char] = if parts.scheme.is_some() { &['/'] } else { &['/', ':'] };
+    let (authority, path) = rest.split_once(separators).unwrap_or((rest, ""));
+    let host = authority
+        .split(':')
+        .next()
+        .unwrap_or_default()
+        .trim_start_matches("ssh.");
+    format!("{host}/{}", path.trim_matches('/').trim_end_matches(".git")).to_lowercase()
+}
+
 #[cfg(test)]
 mod tests {
     use super::UrlParts;

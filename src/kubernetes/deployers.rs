@@ -38,6 +38,13 @@ pub(crate) fn flux_release_name(release: &impl ObjectTree) -> String {
     }
 }
 
+/// The revision that the `spec` of a GitRepository or an OCIRepository names.
+pub(crate) fn flux_revision(spec: &impl ObjectTree) -> Option<&str> {
+    const BY_PRECEDENCE: [&str; 6] = ["commit", "digest", "name", "semver", "tag", "branch"];
+    let mut revisions = BY_PRECEDENCE.into_iter().map(|key| spec.at("ref").text(key));
+    revisions.find(|revision| !revision.is_empty())
+}
+
 /// Whether it is a HelmChart of k3s, which installs a chart too. `--build` does not expand it.
 pub(crate) fn is_k3s_chart(object: &impl ObjectTree) -> bool {
     object.text("kind") == "HelmChart" && object.text("apiVersion").starts_with("helm.cattle.io/")

@@ -14,11 +14,11 @@ use super::nodes::{
 use super::plugins::find_kustomize_plugin;
 use super::record::{BuildGap, GapResult, RENDER_YOURSELF};
 use super::release::{ChartLocation, ChartRelease, RemoteChart, ValuesLayer};
-use super::remotes::repository_address;
 use super::repository::{BuildResult, failed};
 use super::request::{BuildRequest, DeployerContext};
 use super::roots::{SyncPath, SyncSource};
 use crate::diagnostics::gap::GapReason;
+use crate::document::url::repository_address;
 use crate::document::{Node, Span};
 use crate::env::paths;
 use crate::kubernetes::tree::ObjectTree;

@@ -11,15 +11,15 @@ use super::nodes::{field_mut, given_text, given_texts, is_true, items_mut, span_
 use super::record::{BuildGap, BuildRecord, GapResult, RENDER_YOURSELF};
 use super::references::{DeployedName, ReferencedObjects, read_data};
 use super::release::{ChartLocation, ChartRelease, RemoteChart, ValuesLayer};
-use super::remotes::repository_address;
 use super::request::{BuildRequest, DeployerContext};
 use super::roots::{SourceRoots, SyncPath, SyncSource};
 use super::secrets;
 use crate::diagnostics::gap::GapReason;
+use crate::document::url::repository_address;
 use crate::document::{Node, Source, plain};
 use crate::env::paths;
 use crate::knowledge::placeholders::placeholder;
-use crate::kubernetes::deployers::flux_release_name;
+use crate::kubernetes::deployers::{flux_release_name, flux_revision};
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::parse_inline_yaml;
 
@@ -60,13 +60,10 @@ fn below_root(path: &str) -> &str {
 fn read_source(reference: &Node, owner: &Node, referenced: &ReferencedObjects) -> SyncSource {
     let name = DeployedName::from_reference(reference, owner);
     let spec = referenced.get(&name).unwrap_or(Node::null()).child("spec");
-    let mut by_precedence = ["commit", "digest", "name", "semver", "tag", "branch"].into_iter();
     SyncSource {
         address: given_text(spec, "url").map(repository_address),
         is_git: name.kind == "GitRepository",
-        revision: by_precedence
-            .find_map(|key| given_text(spec.child("ref"), key))
-            .map(str::to_owned),
+        revision: flux_revision(spec).map(str::to_owned),
         span: if reference.is_set() {
             span_at(reference, "name")
         } else {

@@ -1,24 +1,9 @@
-//! The addresses by which a checkout and its files name a repository.
+//! The addresses of the git remotes of a checkout.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::document::url::UrlParts;
-
-/// The host and path of a repository, which are the same for its HTTPS and SSH addresses. Credentials are left out.
-pub(super) fn repository_address(url: &str) -> String {
-    let parts = UrlParts::split(url.trim());
-    let rest = parts.rest.split(['?', '#']).next().unwrap_or_default();
-    let rest = rest.rsplit('@').next().unwrap_or_default();
-    let separators: &[char] = if parts.scheme.is_some() { &['/'] } else { &['/', ':'] };
-    let (authority, path) = rest.split_once(separators).unwrap_or((rest, ""));
-    let host = authority
-        .split(':')
-        .next()
-        .unwrap_or_default()
-        .trim_start_matches("ssh.");
-    format!("{host}/{}", path.trim_matches('/').trim_end_matches(".git")).to_lowercase()
-}
+use crate::document::url::repository_address;
 
 /// Reads the configuration itself, because CI images often lack git, or git refuses a checkout of another user.
 pub(super) fn read_remotes(top: &Path) -> BTreeSet<String> {

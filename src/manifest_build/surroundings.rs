@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::remotes::repository_address;
 use crate::document::Node;
+use crate::document::url::repository_address;
 use crate::kubernetes::tree::ObjectTree;
 
 pub(crate) struct EntrySurroundings {

@@ -344,3 +344,78 @@ spec:
         assert_in_every_mode(&shell, status, text);
     }
 }
+
+const SWITCHED: &str = "has not read the other repository or revision";
+
+#[test]
+fn an_application_with_data_may_not_turn_to_another_branch() {
+    let revision = |name: &str| format!("targetRevision: {name}, path");
+    for (before, after, is_switched) in [
+        ("main", "experiment", true),
+        ("main", "v1.4.0", true),
+        ("v3.2.0", "v1.0.0", true),
+        ("HEAD", "main", false),
+        ("v1.4.0", "v1.5.0", false),
+        ("4f2a9c1", "9be07d3", false),
+    ] {
+        let shell = nested(application);
+        merge(&shell, CHILD, "path", &revision(before));
+        shell.edit(CHILD, &revision(before), &revision(after));
+        let expected = if is_switched { SWITCHED } else { "may merge" };
+        assert_in_every_mode(&shell, i32::from(is_switched), expected);
+    }
+
+    let shell = nested(application);
+    shell.edit("k8s/cluster/other.yaml", "path", &revision("experiment"));
+    shell.edit(
+        CHILD,
+        "https://git.example.invalid/shop",
+        "git@git.example.invalid:shop.git",
+    );
+    assert_in_every_mode(&shell, 0, "may merge");
+}
+
+#[test]
+fn a_source_of_flux_with_data_may_not_turn_to_another_branch() {
+    const SOURCES: &str = "k8s/cluster/sources.yaml";
+    let source = |name: &str, branch: &str| {
+        format!(
+            "---\napiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\n\
+             metadata: {{name: {name}, namespace: flux-system}}\n\
+             spec: {{url: 'https://git.example.invalid/shop', ref: {{branch: {branch}}}}}\n"
+        )
+    };
+    let shell = nested(kustomization);
+    shell.write(SOURCES, &(source("flux-system", "main") + &source("second", "master")));
+    commit_all(&shell);
+
+    shell.edit(CHILD, "name: flux-system", "name: second");
+    assert_in_every_mode(&shell, 0, "may merge");
+    shell.edit(SOURCES, "master", "experiment");
+    assert_in_every_mode(&shell, 1, SWITCHED);
+
+    // Nothing deploys from `second` any more.
+    shell.edit(CHILD, "name: second", "name: flux-system");
+    assert_in_every_mode(&shell, 0, "may merge");
+    shell.edit(SOURCES, "branch: main", "branch: experiment");
+    assert_in_every_mode(&shell, 1, SWITCHED);
+}
+
+#[test]
+fn an_application_set_with_data_may_not_search_another_branch() {
+    let set = "apiVersion: argoproj.io/v1alpha1
+kind: ApplicationSet
+metadata: {name: apps, namespace: argocd}
+spec:
+  generators:
+    - git: {repoURL: 'https://git.example.invalid/shop', revision: main, directories: [{path: k8s/data}]}
+  template:
+    metadata: {name: '{{path.basename}}'}
+    spec:
+      source: {repoURL: 'https://git.example.invalid/shop', path: '{{path}}'}
+      destination: {name: in-cluster, namespace: shop}
+";
+    let shell = committed(&[(PARENT, set), (DATA, CLAIM)]);
+    shell.edit(PARENT, "revision: main", "revision: experiment");
+    assert_in_every_mode(&shell, 1, SWITCHED);
+}

@@ -8,7 +8,7 @@ const PACING_KEYS: &str = "cleanupOnFail commonMetadata crds createNamespace dep
     disableOpenAPIValidation disableSchemaValidation disableWait disableWaitForJobs driftDetection goTemplate \
     goTemplateOptions healthCheckExprs healthChecks ignoreDifferences info interval managedNamespaceMetadata \
     maxHistory project recreate remediateLastFailure retries retry retryInterval selfHeal test timeout wait";
-/// hagen compares the objects that result from these settings.
+/// hagen compares the objects that result from these settings. `hazards::sources` stops another branch or repository.
 const COMPARED_KEYS: &str = "chart chartRef components generators images patches path postBuild source sourceRef \
     sources valuesFrom";
 /// The rules about pruning, ownership and replacement decide on these settings.

@@ -4,6 +4,7 @@ mod autoscalers;
 mod guards;
 mod mounts;
 mod servers;
+mod sources;
 mod stores;
 mod volumes;
 mod workloads;
@@ -31,6 +32,7 @@ pub(super) fn find_hazards(
     hazards.extend(guards::find_moved_release(old, new));
     hazards.extend(guards::find_exchanged_source(old, new));
     hazards.extend(guards::find_other_cluster(environment, &old.value, &new.value));
+    hazards.extend(sources::find_switched_source(environment, &old.value, &new.value));
     hazards.extend(find_forced_chart(old, new));
     let lost_alerts = environment.rate_lost_alerts(&old.value, &new.value);
     hazards.extend(lost_alerts.map(|rating| ObjectHazard::new(&["groups"], rating)));
