@@ -26,7 +26,7 @@ HARMLESS = [
     ("memory: 256Mi", "memory: 512Mi"),
     ("size: 20Gi", "size: 40Gi"),
     ("retention: 30d", "retention: 60d"),
-    ("0 2 * * *", "0 3 * * *"),
+    ("0 */4 * * *", "30 */4 * * *"),
     ("rto: 1h", "rto: 40m"),
     ("runbooks.example.com", "wiki.example.com"),
 ]
