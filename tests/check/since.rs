@@ -322,4 +322,5 @@ fn a_change_to_a_repository_of_charts_is_listed_as_not_checked() {
     let printed = shell.run("check --files k8s --since HEAD").exits(0).err;
     assert!(printed.contains("not checked: 1 Helm chart"), "{printed}");
     shell.run("check --files k8s").exits(2);
+    shell.run("check --files k8s --since HEAD --require-coverage").exits(2);
 }

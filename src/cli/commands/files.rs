@@ -50,7 +50,7 @@ pub(super) fn check_paths(
         .transpose()?;
     let former = since.as_ref().map(|since| collect_at_revision(since, args, &collected));
     // `diff --files` rates a change to a chart, so a pull request goes on and lists the chart as not checked.
-    let is_change_of_charts = since.is_some() && !collected.charts.is_empty();
+    let is_change_of_charts = since.is_some() && !args.require_coverage && !collected.charts.is_empty();
     let may_be_nothing = args.changed || is_change_of_charts || args.from.iter().all(|path| args.excluded.has(path));
     // Both revisions share the runner, so a build whose files did not change runs once.
     let runner = BuildRunner::new(args.build_timeout);
