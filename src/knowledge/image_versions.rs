@@ -50,6 +50,11 @@ fn leading_numbers(text: &str) -> Vec<u32> {
     numbers.map_while(|number| number.parse().ok()).collect()
 }
 
+/// A hash may begin with digits, which are no version.
+pub(crate) fn is_commit(tag: &str) -> bool {
+    tag.len() >= 7 && tag.chars().all(|c| c.is_ascii_hexdigit()) && tag.contains(char::is_alphabetic)
+}
+
 /// The numbers with which the tag begins.
 pub(crate) fn tag_numbers(image: &str) -> Vec<u32> {
     leading_numbers(ImageName::parse(image).tag)

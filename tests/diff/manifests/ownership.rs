@@ -354,6 +354,8 @@ fn an_application_with_data_may_not_turn_to_another_branch() {
         ("main", "experiment", true),
         ("main", "v1.4.0", true),
         ("v3.2.0", "v1.0.0", true),
+        ("v1.4.0", "trial-1.5", true),
+        ("'20270110'", "'20260110'", true),
         ("HEAD", "main", false),
         ("v1.4.0", "v1.5.0", false),
         ("4f2a9c1", "9be07d3", false),

@@ -4,7 +4,7 @@ use super::{DataStake, ValueEdit};
 use crate::diff::handwritten::settings::TOOL_WORDS;
 use crate::knowledge::engines::{EngineFamily, KnownEngine};
 use crate::knowledge::image::ImageName;
-use crate::knowledge::image_versions::{release_numbers, tag_numbers};
+use crate::knowledge::image_versions::{is_commit, release_numbers, tag_numbers};
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::tree::ObjectTree;
 
@@ -58,11 +58,6 @@ fn follows(before: &str, after: &str, is_server: bool) -> bool {
         [[_, old_minor, ..], [_, new_minor, ..]] => new_minor >= old_minor || family == Some(EngineFamily::Postgres),
         [_, _] => true,
     }
-}
-
-/// A hash may begin with digits, which are no version.
-fn is_commit(tag: &str) -> bool {
-    tag.len() >= 7 && tag.chars().all(|c| c.is_ascii_hexdigit()) && tag.contains(char::is_alphabetic)
 }
 
 fn is_floating(tag: &str) -> bool {

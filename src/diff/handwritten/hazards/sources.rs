@@ -9,6 +9,7 @@ use crate::diff::handwritten::environment::IndexedEnvironment;
 use crate::diff::handwritten::fields::ObjectHazard;
 use crate::diff::handwritten::index::IndexedSide;
 use crate::document::url::repository_address;
+use crate::knowledge::image_versions::is_commit;
 use crate::kubernetes::deployers::{DeployerType, flux_revision};
 use crate::kubernetes::tree::ObjectTree;
 
@@ -21,8 +22,8 @@ const SOURCE_FIELDS: [&str; 6] = ["ref", "repoURL", "revision", "sourceRef", "ta
 enum FollowedHistory<'a> {
     DefaultBranch,
     Branch(&'a str),
-    /// The major and the minor number of a version.
-    Version(Vec<u32>),
+    /// The text before the numbers of a version, and its major and minor number.
+    Version(&'a str, Vec<u32>),
     /// A commit or a digest.
     Hash,
 }
@@ -31,10 +32,14 @@ impl<'a> FollowedHistory<'a> {
     fn of(revision: &'a str) -> Self {
         match revision.trim_start_matches("refs/heads/") {
             "" | "HEAD" | "latest" | "main" | "master" => Self::DefaultBranch,
-            name if is_hash(name) => Self::Hash,
+            name if is_commit(name.trim_start_matches("sha256:")) => Self::Hash,
             name if is_version(name) => {
                 let numbers = name.split(|c: char| !c.is_ascii_digit());
-                Self::Version(numbers.filter_map(|it| it.parse().ok()).take(2).collect())
+                let series = name.split(|c: char| c.is_ascii_digit()).next().unwrap_or_default();
+                Self::Version(
+                    series.trim_end_matches('v'),
+                    numbers.filter_map(|it| it.parse().ok()).take(2).collect(),
+                )
             }
             name => Self::Branch(name),
         }
@@ -43,16 +48,13 @@ impl<'a> FollowedHistory<'a> {
     /// The changes up to a later version or another commit are taken to have passed the gate when they were merged.
     fn leads_to(&self, next: &Self) -> bool {
         match (self, next) {
-            (Self::Version(before), Self::Version(after)) => after >= before,
-            (Self::Version(_) | Self::Hash, Self::Version(_) | Self::Hash) => true,
+            (Self::Version(series, before), Self::Version(next_series, after)) => {
+                series == next_series && after >= before
+            }
+            (Self::Version(..) | Self::Hash, Self::Version(..) | Self::Hash) => true,
             _ => self == next,
         }
     }
-}
-
-fn is_hash(revision: &str) -> bool {
-    let digits = revision.trim_start_matches("sha256:");
-    digits.len() >= 7 && digits.chars().all(|c| c.is_ascii_hexdigit())
 }
 
 /// Knows `v2`, `1.x` and `shop-1.4.0`.
@@ -105,6 +107,7 @@ impl<'a> FileSource<'a> {
     }
 }
 
+/// Argo CD names a source in its deployer. Flux has an object for it, so that object or the reference can switch.
 pub(super) fn find_switched_source(
     environment: &IndexedEnvironment<'_>,
     old: &Value,
