@@ -60,6 +60,12 @@ pub(crate) fn tag_numbers(image: &str) -> Vec<u32> {
     leading_numbers(ImageName::parse(image).tag)
 }
 
+/// The first numbers with a dot in any part of the tag: 16 and 4 in `ubi8-16.4-0`.
+pub(crate) fn inner_tag_numbers(image: &str) -> Vec<u32> {
+    let mut parts = ImageName::parse(image).tag.split('-').map(leading_numbers);
+    parts.find(|numbers| numbers.len() > 1).unwrap_or_default()
+}
+
 /// The major version of an image that is known to be PostgreSQL's.
 pub(crate) fn postgres_major(image: &str) -> Option<u32> {
     postgres_release(image)?.first().copied()

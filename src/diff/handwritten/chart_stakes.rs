@@ -116,11 +116,12 @@ impl<'a> ChartStakes<'a> {
             Some((path, _)) if find_off_switch(self.values, path).is_some() => None,
             Some((_, stake)) => Some(*stake),
             None if edit.before == "Retain" => Some(DataStake::Volume),
+            None if edit.before == true && has_word(edit.setting(), "persistence") => Some(DataStake::Volume),
             None if self.is_storage_system && edit.names.iter().any(|name| has_word(name, STORAGE_WORDS)) => {
                 Some(DataStake::Volume)
             }
             None if !self.has_volume => None,
-            None if moves_directory(edit) => Some(DataStake::Volume),
+            None if edit.changes_setting(&moves_directory) => Some(DataStake::Volume),
             None => application_stake(edit),
         }
     }

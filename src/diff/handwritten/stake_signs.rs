@@ -62,9 +62,13 @@ pub(super) fn application_stake(edit: &ValueEdit<'_>) -> Option<DataStake> {
     }
     // The files keep their owner, and only `Recreate` stops the old writer before the new one starts.
     let is_owner = matches!(edit.setting(), "runAsUser" | "fsGroup") && !edit.is_below("initContainers");
-    let is_retention = has_word(edit.setting(), "retention");
+    let is_retention = edit.changes_setting(&endangers_retention);
     let is_key = has_word(edit.setting(), "encryption") && has_word(edit.setting(), "key");
     (is_owner || is_retention || is_key || edit.before == "Recreate").then_some(DataStake::Volume)
+}
+
+fn endangers_retention(edit: &ValueEdit<'_>) -> bool {
+    edit.before.is_set() && has_word(edit.setting(), "retention") && !edit.is_harmless(DataStake::Volume)
 }
 
 fn deletes_files(command: &Value) -> bool {

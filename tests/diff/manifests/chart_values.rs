@@ -96,6 +96,13 @@ fn a_change_that_endangers_data_stops() {
             "64Mi",
             "endangers the datastore",
         ),
+        ("persistence: true", "true", "false", "endangers the data on a volume"),
+        (
+            "persistence: {size: 1Gi}, args: [--data-dir=/a]",
+            "/a",
+            "/b",
+            "values.args",
+        ),
         ("backup: {paths: [/a, /b]}", ", /b", "", "endangers the backups"),
     ];
     for (values, from, to, expected) in sample(cases, 5) {

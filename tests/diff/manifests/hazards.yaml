@@ -323,7 +323,7 @@ workloads:
   - {with: web, edit: ["/srv => /data"], risk: data-loss, says: no setting tells the program}
   - {with: web, edit: ["/srv => /data", "1.4.0 => 2.0.0"], risk: rolling-restart}
   - {with: web, edit: ["/srv => /srv, subPath: web"], risk: data-loss, says: another directory of the PVC}
-  - {with: web, edit: ["/srv => /srv/files, subPath: files"], risk: rolling-restart}
+  - {with: web, edit: ["/srv => /srv/files, subPath: files"], risk: data-loss, says: is no longer on the PVC}
   - {with: web, edit: ["name: files => name: media"], risk: rolling-restart}
   - {with: web, edit: ["replicas: 3 => replicas: 2"], risk: reload}
   - {with: web, edit: ["replicas: 3 => replicas: 0"], risk: outage, at: replicas}
@@ -695,3 +695,8 @@ unknown:
   - {with: dump, given: ["pg_dump, -f => notify, backups are late"], edit: ["late => old"], risk: reload}
   - {with: script, given: ["PGDATABASE: billing => PGDATA: /data/a"], edit: ["/data/a => /data/b"], risk: data-loss, says: in another place}
   - {with: restic, given: ["0.18.0 => 28c0295d"], edit: ["28c0295d => 8dc07c15"], risk: reload}
+  - {with: web, given: ["          env =>           args: [--store=/srv/a, -v]\n          env"], edit: ["=/srv/a => =/tmp/a"], risk: review}
+  - {with: web, given: ["          env =>           args: [--retention=30d, -v]\n          env"], edit: ["30d => 3d"], risk: review}
+  - {with: web, given: ["          env =>           args: [--retention=30d, -v]\n          env"], edit: ["30d, -v => 60d, -q"], risk: rolling-restart}
+  - {with: mariadb, given: ["  storage =>   image: db:ubi8-10.6-1\n  storage"], edit: ["10.6-1 => 11.4-1"], risk: review}
+  - {with: mariadb, given: ["  storage =>   image: db:ubi8-10.6-1\n  storage"], edit: ["10.6-1 => 10.6-2"], risk: reload}

@@ -4,7 +4,7 @@ use super::{DataStake, ValueEdit};
 use crate::diff::handwritten::settings::TOOL_WORDS;
 use crate::knowledge::engines::{EngineFamily, KnownEngine};
 use crate::knowledge::image::ImageName;
-use crate::knowledge::image_versions::{is_commit, release_numbers, tag_numbers};
+use crate::knowledge::image_versions::{inner_tag_numbers, is_commit, release_numbers, tag_numbers};
 use crate::knowledge::keys::has_word;
 use crate::kubernetes::tree::ObjectTree;
 
@@ -38,10 +38,17 @@ fn identify(image: &str) -> [&str; 2] {
 fn follows(before: &str, after: &str, is_server: bool) -> bool {
     let [old_tag, new_tag] = [before, after].map(|image| ImageName::parse(image).tag);
     let engine = KnownEngine::from_image(before);
-    let numbers = |image| match engine {
-        _ if is_commit(ImageName::parse(image).tag) => Vec::new(),
-        Some(engine) => release_numbers(engine, image),
-        None => tag_numbers(image),
+    let numbers = |image| {
+        let known = match engine {
+            _ if is_commit(ImageName::parse(image).tag) => Vec::new(),
+            Some(engine) => release_numbers(engine, image),
+            None => tag_numbers(image),
+        };
+        if known.is_empty() {
+            inner_tag_numbers(image)
+        } else {
+            known
+        }
     };
     let family = engine.map(|engine| engine.family);
     // Every Redis reads the files of all earlier versions.

@@ -96,6 +96,11 @@ impl<'a> ValueEdit<'a> {
         }
     }
 
+    /// Whether this value is such a setting, or is a text or a list of arguments in which one changes.
+    pub(super) fn changes_setting(&self, is_wanted: &dyn Fn(&ValueEdit<'_>) -> bool) -> bool {
+        is_wanted(self) || texts::has_setting(self, is_wanted)
+    }
+
     pub(super) fn is_harmless(&self, stake: DataStake) -> bool {
         if self.is_item_name {
             return true;

@@ -21,21 +21,28 @@ struct TextSetting<'a> {
 }
 
 pub(super) fn has_only_harmless_settings(edit: &ValueEdit<'_>, stake: DataStake) -> bool {
-    if edit.names.contains(&IN_TEXT) || ![edit.before, edit.after].into_iter().any(has_several_words) {
+    is_of_text(edit) && !has_setting(edit, &|inner| !inner.is_harmless(stake))
+}
+
+fn is_of_text(edit: &ValueEdit<'_>) -> bool {
+    !edit.names.contains(&IN_TEXT) && [edit.before, edit.after].into_iter().any(has_several_words)
+}
+
+pub(super) fn has_setting(edit: &ValueEdit<'_>, is_wanted: &dyn Fn(&ValueEdit<'_>) -> bool) -> bool {
+    if !is_of_text(edit) {
         return false;
     }
     let [before, after] = [edit.before, edit.after].map(join_items);
     let settings = compare_texts(&split_lines(&before), &split_lines(&after));
-    settings.iter().all(|setting| {
-        let inner = ValueEdit {
+    settings.iter().any(|setting| {
+        is_wanted(&ValueEdit {
             // The name of a file, such as `backup.sh`, says nothing about one line in it.
             names: vec![IN_TEXT, setting.name],
             before: &setting.before,
             after: &setting.after,
             added_from: None,
             is_item_name: false,
-        };
-        inner.is_harmless(stake)
+        })
     })
 }
 

@@ -28,10 +28,14 @@ impl ClaimMount<'_> {
         Some(Path::new(self.directory).join(below))
     }
 
+    /// Whether it shows all the files of another mount at the same paths.
+    fn covers(&self, other: &Self) -> bool {
+        self.claim == other.claim && self.resolve(other.path) == other.resolve(other.path)
+    }
+
     /// Whether both show the same files at the same paths, where they overlap.
     fn agrees_with(&self, other: &Self) -> bool {
-        let agrees_at = |path: &str| self.resolve(path).is_some() && self.resolve(path) == other.resolve(path);
-        self.claim == other.claim && (agrees_at(self.path) || agrees_at(other.path))
+        self.covers(other) || other.covers(self)
     }
 }
 
@@ -61,7 +65,7 @@ impl<'a> MountingContainer<'a> {
 
     /// Rates an old mount of the same container, unless this version still has it or has given up the PVC.
     fn rate_old_mount(&self, former: &Self, old: &ClaimMount<'_>) -> Option<RiskRating> {
-        if old.is_read_only || self.mounts.iter().any(|mount| mount.agrees_with(old)) {
+        if old.is_read_only || self.mounts.iter().any(|mount| mount.covers(old)) {
             return None;
         }
         let claim = old.claim;

@@ -73,23 +73,24 @@ impl<'a> WorkloadStakes<'a> {
             return Some(DataStake::Datastore);
         }
 
-        let is_on_volume = |pod: &WorkloadPod<'a, Value>, container: &'a Value, path: &Value| {
-            let path = path.text("");
-            data_mounts(pod, container).any(|mount| !path.is_empty() && is_within(path, mount.text("mountPath")))
+        // The program keeps its files in another directory from now on.
+        let leaves_directory = |setting: &ValueEdit<'_>| {
+            let path = setting.before.text("");
+            let mut mounts = data_mounts(&self.old, old);
+            let is_on_volume = mounts.any(|mount| !path.is_empty() && is_within(path, mount.text("mountPath")));
+            is_on_volume && setting.after.is_set() && !self.moves_with_mount(setting, old, new)
         };
         let loses_access = match edit.names[..] {
             [.., "volumeMounts", mount, "readOnly"] => {
                 data_mounts(&self.old, old).any(|it| mount.split(':').next() == it["mountPath"].as_str())
             }
-            // The program keeps its files in another directory from now on.
-            [.., "env", _, "value"] => edit.after.is_set() && is_on_volume(&self.old, old, edit.before),
+            [.., "env", _, "value"] | [.., "args" | "command"] => edit.changes_setting(&leaves_directory),
             _ => false,
         };
-        let follows_volume = edit.is_below("env") && self.moves_with_mount(edit, old, new);
-        (loses_access && !follows_volume).then_some(DataStake::Volume)
+        loses_access.then_some(DataStake::Volume)
     }
 
-    /// Whether a variable names the same directory of the volume as before, at the new path of its mount.
+    /// Whether a setting names the same directory of the volume as before, at the new path of its mount.
     fn moves_with_mount(&self, edit: &ValueEdit<'_>, old: &'a Value, new: &'a Value) -> bool {
         let below = |pod: &WorkloadPod<'a, Value>, container: &'a Value, path: &Value| {
             let mut mounts = data_mounts(pod, container);
