@@ -83,7 +83,7 @@ pub(crate) fn run(args: &Diff, console: &mut Console) -> Result<ExitStatus, Fail
 
     if !report.broken.is_empty() {
         for why in &report.broken {
-            let hint = "correct it, because hagen cannot compare it now; `hagen check --files` shows the line";
+            let hint = "correct it, so that hagen can compare it; `hagen check --files` or `helm lint` shows the line";
             console.print_failure(&Failure::new(one_line(why)).hint(hint));
         }
         return Ok(ExitStatus::CouldNotRun);
